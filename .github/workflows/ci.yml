@@ -45,6 +45,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/tools
+      # Both tiers.
       - run: .ci/run test
 
   smoke:

@@ -55,7 +55,7 @@ jobs:
           persist-credentials: false
       - run: cargo check --manifest-path manifests/fuzz/Cargo.toml --bins
 
-  # The two commands of the README, with only the compilers and no cache.
+  # The commands of the README, with only the compilers and no cache.
   new-user-on-macos:
     runs-on: macos-15
     timeout-minutes: 180
@@ -69,3 +69,4 @@ jobs:
           cache: false
       - run: cargo demo
       - run: cargo test --workspace --no-fail-fast
+      - run: cargo e2e --no-fail-fast

@@ -1,7 +1,7 @@
 //! A soak test: random events over many namespaces of a real control plane, with all features of classes together. A model says which
 //! objects and labels must exist in the end.
 //!
-//! `cargo soak -- --help`; the test in `tests/tests/soak.rs` runs a short one.
+//! `cargo soak -- --help`; the test in `tests/e2e/soak.rs` runs a short one.
 
 mod backup;
 mod check;

@@ -40,7 +40,7 @@ async fn c143_c147_an_auditor_sees_the_table_of_the_readme_and_the_other_views_a
     let cp = ControlPlane::exclusive().await?;
     let options = OperatorOptions { config: PATIENT_LEADER.to_owned(), ..OperatorOptions::default() };
     let operator = Operator::start(&cp, options).await?;
-    for manifests in [include_str!("audit.yaml"), SCRATCH, ROLES] {
+    for manifests in [include_str!("../helpers/audit.yaml"), SCRATCH, ROLES] {
         cp.apply_yaml(manifests).await?;
     }
     let audit = async |flags: &str, code| run(&cp, &auditor(), &format!("audit {flags}"), code).await;

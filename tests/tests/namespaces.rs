@@ -2,7 +2,7 @@
 
 mod canaries;
 mod causes;
-pub(crate) mod classes;
+mod classes;
 mod deleting;
 mod drift;
 mod fail_safe;
@@ -12,12 +12,8 @@ mod mistakes;
 mod move_in;
 mod network;
 mod past;
-mod permissions;
 mod plan;
-mod plan_from_files;
 mod recovery;
 mod removals;
 mod rollout;
 mod together;
-mod undo_with_helm;
-mod workloads;

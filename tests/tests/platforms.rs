@@ -41,7 +41,7 @@ async fn pages(sizes: &[usize], refused: &'static [usize]) -> Result<Vec<(usize,
 
     let requests = Arc::new(Mutex::new(Vec::new()));
     let seen = requests.clone();
-    let url = crate::front::start(cp.admin(), move |uri| {
+    let url = crate::helpers::front::start(cp.admin(), move |uri| {
         let limit = uri.query()?.split('&').find_map(|pair| pair.strip_prefix("limit=")?.parse().ok())?;
         lock(&seen).push((limit, Instant::now()));
         let busy = (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "2")], "Too many requests");

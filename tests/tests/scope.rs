@@ -5,6 +5,4 @@ mod client;
 mod first_list;
 mod instances;
 mod moving;
-mod outage;
 mod reload;
-mod stage;

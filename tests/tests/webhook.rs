@@ -7,8 +7,6 @@ mod items;
 mod namespaces;
 mod process;
 mod raw;
-mod replicas;
 mod sizes;
-pub(crate) mod stage;
 mod unauthenticated;
 mod writeback;

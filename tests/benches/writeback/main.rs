@@ -6,7 +6,7 @@
 
 mod control;
 #[allow(dead_code, unreachable_pub, reason = "it is the suite's, and a benchmark needs part of it")]
-#[path = "../../tests/writeback/repositories/stage.rs"]
+#[path = "../../helpers/repositories.rs"]
 mod stage;
 
 use std::{

@@ -11,7 +11,7 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use super::{CONFIG, DRY, Team, shared};
+use crate::helpers::claims::{CONFIG, DRY, Team, shared};
 
 fn refused<T>(answer: kube::Result<T>, words: &str) -> Result<()> {
     says(&answer.err().with_context(|| format!("not refused: {words}"))?.to_string(), &[words])

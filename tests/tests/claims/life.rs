@@ -11,7 +11,7 @@ use nsclass_testkit::{
 };
 use serde_json::json;
 
-use super::{DRY, Team, shared};
+use crate::helpers::claims::{DRY, Team, shared};
 
 const CREATE: &str = "claim create a --class claimed-preview --ttl 24h --wait";
 

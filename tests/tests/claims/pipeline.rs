@@ -5,7 +5,7 @@ use kube::{ResourceExt, api::ListParams};
 use nsclass_testkit::{eventually, nsclass, says};
 use serde_json::json;
 
-use super::{Team, shared};
+use crate::helpers::claims::{Team, shared};
 
 #[tokio::test]
 async fn c114_a_branch_deletes_only_a_namespace_with_a_ttl_or_a_hashed_name() -> Result<()> {

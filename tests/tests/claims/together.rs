@@ -12,7 +12,7 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use super::{Team, shared};
+use crate::helpers::claims::{Team, shared};
 
 /// A home outside the scope of the shared instance.
 async fn team(home: &str) -> Result<Team<'_>> {

@@ -52,7 +52,7 @@ async fn c85_every_command_names_the_server_the_user_and_the_remedy() -> Result<
     for (code, words) in [(403, "ask a cluster admin"), (404, "the right cluster"), (502, "HTTP status 502")] {
         let answer = (StatusCode::from_u16(code)?, "<html>a page</html>");
         cases.push((
-            crate::front::start(terminal.cp.admin(), move |_| Some(answer.into_response())).await?,
+            crate::helpers::front::start(terminal.cp.admin(), move |_| Some(answer.into_response())).await?,
             "0",
             words,
         ));

@@ -10,7 +10,7 @@ use rustls::pki_types::{CertificateDer, pem::PemObject};
 use serde_json::json;
 
 use super::Terminal;
-use crate::denier::Denier;
+use crate::helpers::denier::Denier;
 
 pub(super) const COMMAND: &str = "folder check @/folder --cluster --kubeconfig @/changed";
 

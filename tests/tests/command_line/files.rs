@@ -9,7 +9,7 @@ use nsclass_testkit::{Program, World, says};
 use serde_json::{Value, json};
 
 use super::{OBJECTS, Terminal, WITH_MANIFESTS};
-use crate::denier::Denier;
+use crate::helpers::denier::Denier;
 
 #[tokio::test]
 async fn c83_every_command_reads_what_kubectl_reads() -> Result<()> {
@@ -44,7 +44,7 @@ async fn c83_every_command_reads_what_kubectl_reads() -> Result<()> {
             _ => (StatusCode::NOT_FOUND, OBJECTS).into_response(),
         })
     };
-    let server = crate::front::start(terminal.cp.admin(), answer).await?;
+    let server = crate::helpers::front::start(terminal.cp.admin(), answer).await?;
     files.push(format!("{server}/latest"));
     for (name, arguments, code, words) in WITH_MANIFESTS {
         let run = |file: &str| terminal.nsclass(&format!("{name} {arguments} -f {file}")).env("NO_PROXY", "127.0.0.1");

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use nsclass_testkit::{ControlPlane, Replica, World, eventually};
 
-use crate::leadership::{LEASE_TIMES, class};
+use crate::helpers::leadership::{LEASE_TIMES, class};
 
 async fn ensure_value(world: &World, namespace: &str, value: &str) -> Result<()> {
     let maps: Api<ConfigMap> = Api::namespaced(world.client(), &world.name(namespace));

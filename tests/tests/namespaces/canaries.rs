@@ -12,10 +12,8 @@ use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually, holds_for};
 use serde_json::{Value, json};
 
-use super::{
-    classes::stage::{Stage, class_says, config_map, follows, items, objects, of_controller, says},
-    plan::nsclass,
-};
+use crate::{helpers::classes::Stage, helpers::classes::class_says, helpers::classes::config_map, helpers::classes::follows, helpers::classes::items, helpers::classes::objects, helpers::classes::of_controller, helpers::classes::says};
+use super::{plan::nsclass};
 
 const GAUGES: &str = "
 apiVersion: apiextensions.k8s.io/v1

@@ -14,7 +14,7 @@ use nsclass_shared::{api::get_condition, names::CLASS_LABEL};
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually};
 use serde_json::json;
 
-use super::classes::stage::{Stage, class_says, config_map, items, says};
+use crate::helpers::classes::{Stage, class_says, config_map, items, says};
 
 async fn explained(cp: &ControlPlane, arguments: &[&str], code: i32) -> Result<String> {
     let kubeconfig = cp.kubeconfig(&format!("explain-{}", arguments[0]), &Identity::Admin)?;

@@ -1,8 +1,5 @@
 //! Drift on the real control plane: changes by others are repaired, reported or ignored, as the class says.
 
-use crate::namespaces::classes::stage;
-
-mod damped;
 mod events;
 mod exact;
 mod failing;
@@ -11,4 +8,3 @@ mod hidden;
 mod kinds;
 mod reported;
 mod restart;
-mod unavailable;

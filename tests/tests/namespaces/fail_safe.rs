@@ -17,7 +17,7 @@ use nsclass_shared::api::get_condition;
 use nsclass_testkit::World;
 use serde_json::{Value, json};
 
-use super::classes::stage::{class_says, objects};
+use crate::helpers::classes::{class_says, objects};
 
 const RBAC: &str = "rbac.authorization.k8s.io";
 

@@ -9,7 +9,7 @@ use nsclass_shared::api::NamespaceClassBinding;
 use nsclass_testkit::{Identity, eventually, says};
 use serde_json::{Value, json};
 
-use super::classes::stage::{Stage, follows, objects};
+use crate::helpers::classes::{Stage, follows, objects};
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
 

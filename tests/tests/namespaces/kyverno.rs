@@ -11,10 +11,8 @@ use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{Identity, ScratchDir, audit::Mark, eventually};
 use serde_json::{Value, json};
 
-use super::{
-    classes::stage::{Stage, objects, says},
-    plan::nsclass,
-};
+use super::plan::nsclass;
+use crate::helpers::classes::{Stage, objects, says};
 
 /// Namespaces that have the objects.
 const MANY: usize = 12;

@@ -8,12 +8,12 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use super::{
-    classes::stage::{Stage, class_says, config_map, follows, items, says},
-    plan::{nsclass, planned},
-    workloads::{class, plan},
+use super::plan::{nsclass, planned};
+use crate::helpers::{
+    classes::{Stage, class_says, config_map, follows, items, says},
+    plans::{class, plan},
+    webhook::denied,
 };
-use crate::webhook::stage::denied;
 
 fn policy(selector: &str) -> Value {
     json!({

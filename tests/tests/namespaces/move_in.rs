@@ -8,10 +8,8 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use super::{
-    classes::stage::{Stage, says},
-    plan::nsclass,
-};
+use super::plan::nsclass;
+use crate::helpers::classes::{Stage, says};
 
 /// The namespaces, as Flux has applied them. Returns their prefix.
 async fn create(world: &Stage) -> Result<String> {

@@ -11,8 +11,7 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use super::workloads::flags_of_the_guide;
-use crate::guide::followed::blocks;
+use crate::helpers::{markdown::blocks, plans::flags_of_the_guide};
 
 const README: &str = include_str!("../../../README.md");
 const GUIDE: &str = include_str!("../../../docs/plan.md");

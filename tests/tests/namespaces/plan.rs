@@ -7,9 +7,9 @@ use kube::{ResourceExt, api::PostParams};
 use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Program, ScratchDir};
 use serde_json::{Value, json};
 
-use super::{
-    classes::stage::{Stage, config_map, follows, for_objects, maps, says},
-    workloads::{class, plan},
+use crate::helpers::{
+    classes::{Stage, config_map, follows, for_objects, maps, says},
+    plans::{class, plan},
 };
 
 /// Namespaces of the class whose edit is planned.

@@ -15,10 +15,8 @@ use nsclass_shared::{
 use nsclass_testkit::{GENEROUS, Identity, OPERATOR_NAMESPACE, Program, ScratchDir, assets, eventually, holds_for};
 use serde_json::{Value, json};
 
-use super::{
-    classes::stage::{Stage, class_says, config_map, follows, maps, says},
-    plan::nsclass,
-};
+use super::plan::nsclass;
+use crate::helpers::classes::{Stage, class_says, config_map, follows, maps, says};
 
 const SHORTS: [&str; 4] = ["canary", "a", "b", "c"];
 
@@ -227,7 +225,7 @@ async fn c74_undo_outlasts_other_writes_but_overwrites_no_other_edit() -> Result
     let undo = async |rival: fn(usize) -> Value, code| {
         world.class("std", spec("2", &[], &at_once)).await?;
         have(&world, &SHORTS, "2").await?;
-        let kubeconfig = crate::front::racing(world.client(), http::Method::PUT, rival).await?;
+        let kubeconfig = crate::helpers::front::racing(world.client(), http::Method::PUT, rival).await?;
         let undo = Program::named("nsclass").args(["rollout", "undo", &world.name("std")]);
         undo.env("KUBECONFIG", kubeconfig.path()).exits_with(code).await?;
         anyhow::Ok(world.classes().get(&world.name("std")).await?)
@@ -249,7 +247,7 @@ async fn c125_a_promotion_is_refused_if_an_edit_overtakes_it() -> Result<()> {
     have(&world, &["canary"], "2").await?;
 
     let rival = |_| json!({ "spec": { "rollout": { "pause": "2h" } } });
-    let kubeconfig = crate::front::racing(world.client(), http::Method::PATCH, rival).await?;
+    let kubeconfig = crate::helpers::front::racing(world.client(), http::Method::PATCH, rival).await?;
     let promote = Program::named("nsclass").args(["rollout", "promote", &world.name("std"), "--full"]);
     says(&promote.env("KUBECONFIG", kubeconfig.path()).exits_with(2).await?, &["was not promoted"])
 }
@@ -708,7 +706,7 @@ async fn c74_a_second_undo_changes_nothing_and_the_tool_that_applied_the_class_s
 
     // Another client sets a field while the undo hands its own fields to Helm.
     let rival = |_| json!({ "metadata": { "annotations": { "seen": "true" } } });
-    let racing = crate::front::racing(world.client(), http::Method::PATCH, rival).await?;
+    let racing = crate::helpers::front::racing(world.client(), http::Method::PATCH, rival).await?;
     let undo = Program::named("nsclass").args(["rollout", "undo", &name]);
     says(&undo.env("KUBECONFIG", racing.path()).exits_with(0).await?, &["helm applies"])?;
     says(&json!(world.classes().get(&name).await?.managed_fields()).to_string(), &["f:seen"])?;

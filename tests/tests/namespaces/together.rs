@@ -20,7 +20,7 @@ use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
 use nsclass_testkit::{World, eventually};
 use serde_json::{Value, json};
 
-use super::classes::stage::objects;
+use crate::helpers::classes::objects;
 
 const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
 

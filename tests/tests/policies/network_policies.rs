@@ -12,7 +12,7 @@ use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, PATIENT_LEADER, W
 use serde_json::{Value, json};
 
 use crate::{
-    namespaces::classes::stage::{about, follows, for_objects},
+    helpers::classes::{about, follows, for_objects},
     policies::{ask::Ask, lock::POLICY},
 };
 use stand_ins::{CALICO, CALICO_STORED, CILIUM, Kind};

@@ -8,7 +8,7 @@ use kube::api::ListParams;
 use nsclass_shared::api::get_condition;
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, eventually_within, size};
 
-use crate::scope::stage::{LABEL, Stage, class};
+use crate::helpers::scope::{LABEL, Stage, class};
 
 /// Requests of the test at the same time.
 const AT_ONCE: usize = 32;

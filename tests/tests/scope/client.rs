@@ -14,7 +14,7 @@ use nsclass_testkit::eventually;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
-use crate::scope::stage::Stage;
+use crate::helpers::scope::Stage;
 
 #[tokio::test]
 async fn s30_out_of_scope_is_an_outcome_of_its_own_and_lists_are_filtered() -> Result<()> {

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Result, ensure};
 use nsclass_testkit::eventually;
 
-use crate::scope::stage::{LABEL, Stage, verdict};
+use crate::helpers::scope::{LABEL, Stage, verdict};
 
 const NAMESPACES: usize = 20;
 

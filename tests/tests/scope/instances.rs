@@ -5,7 +5,7 @@ use k8s_openapi::api::events::v1::Event;
 use kube::{Api, ResourceExt, api::ListParams};
 use nsclass_testkit::eventually;
 
-use crate::scope::stage::{LABEL, Stage, class, debug};
+use crate::helpers::scope::{LABEL, Stage, class, debug};
 
 #[tokio::test]
 async fn s35_a_second_instance_waits_until_the_first_releases_the_namespace() -> Result<()> {

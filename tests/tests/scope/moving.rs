@@ -7,7 +7,7 @@ use kube::{ResourceExt, api::DeleteParams};
 use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{eventually, holds_for, http_get, nsclass, says};
 
-use crate::scope::stage::{Stage, class, debug, verdict};
+use crate::helpers::scope::{Stage, class, debug, verdict};
 
 #[tokio::test]
 async fn c08_s33_s36_leaving_and_entering_the_scope_deletes_nothing() -> Result<()> {
@@ -86,11 +86,11 @@ async fn s33_leaving_class_and_scope_in_one_edit_deletes_nothing() -> Result<()>
         world
             .namespace(&namespace)
             .of_class("std")
-            .label(crate::scope::stage::LABEL, world.value("in"))
+            .label(crate::helpers::scope::LABEL, world.value("in"))
             .create()
             .await?;
         world.managed_by(&namespace, "one").await?;
-        let labels = serde_json::json!({ CLASS_LABEL: null, crate::scope::stage::LABEL: null });
+        let labels = serde_json::json!({ CLASS_LABEL: null, crate::helpers::scope::LABEL: null });
         let patch = kube::api::Patch::Merge(serde_json::json!({ "metadata": { "labels": labels } }));
         world.namespaces().patch(&world.name(&namespace), &kube::api::PatchParams::default(), &patch).await?;
         world.released(&namespace).await?;
@@ -111,7 +111,7 @@ async fn c42_after_leaving_the_scope_cluster_scoped_objects_go_with_the_namespac
     });
     spec["resources"].as_array_mut().context("items")?.push(role);
     world.class("std", spec).await?;
-    world.namespace("pay").of_class("std").label(crate::scope::stage::LABEL, world.value("in")).create().await?;
+    world.namespace("pay").of_class("std").label(crate::helpers::scope::LABEL, world.value("in")).create().await?;
     world.managed_by("pay", "one").await?;
     world.mark("pay", None).await?;
     world.released("pay").await?;

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use nsclass_testkit::eventually;
 
-use crate::scope::stage::{LABEL, Stage, class, verdict};
+use crate::helpers::scope::{LABEL, Stage, class, verdict};
 
 #[tokio::test]
 async fn s10_an_invalid_scope_is_ignored_on_reload() -> Result<()> {

@@ -7,7 +7,7 @@ use nsclass_shared::names::{ALLOW_REMOVALS_ANNOTATION, FINALIZER, SUSPEND_ANNOTA
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::webhook::stage::{Stage, classes_of_author, config_map, denied, says};
+use crate::helpers::webhook::{Stage, classes_of_author, config_map, denied, says};
 
 #[tokio::test]
 async fn a05_a_denial_lists_all_errors_of_a_class() -> Result<()> {

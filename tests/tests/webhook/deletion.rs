@@ -7,7 +7,7 @@ use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PropagationPolicy}
 use nsclass_testkit::eventually;
 use serde_json::json;
 
-use crate::webhook::stage::{Stage, classes_of_author, classes_of_collector, config_map, denied, says};
+use crate::helpers::webhook::{Stage, classes_of_author, classes_of_collector, config_map, denied, says};
 
 impl Stage {
     /// Creates a class whose status counts this many namespaces.

@@ -6,7 +6,7 @@ use kube::api::PostParams;
 use nsclass_testkit::eventually;
 use serde_json::json;
 
-use crate::webhook::stage::{Stage, config_map, denied, says};
+use crate::helpers::webhook::{Stage, config_map, denied, says};
 
 /// Waits until a dry run in which `base` includes another class is allowed with this warning, or without any.
 async fn warns(stage: &Stage, included: &str, warning: Option<&str>) -> Result<()> {

@@ -17,7 +17,7 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use crate::webhook::stage::{Stage, config_map, denied, says};
+use crate::helpers::webhook::{Stage, config_map, denied, says};
 
 const CLASSES: &str = "/apis/nsclass.io/v1alpha1/namespaceclasses";
 const TYPO: &str = "spec.resources[0].spec.podSelecter: unknown field (did you mean podSelector?)";

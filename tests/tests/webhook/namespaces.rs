@@ -8,9 +8,9 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use crate::webhook::{
-    items::warnings,
-    stage::{Stage, config_map, says},
+use crate::{
+    helpers::webhook::{Stage, config_map, says},
+    webhook::items::warnings,
 };
 
 const NAMESPACES: &str = "/api/v1/namespaces";

@@ -9,9 +9,9 @@ use nsclass_testkit::{
 };
 use serde_json::json;
 
-use crate::webhook::{
-    raw::{RawClient, review, review_of},
-    stage::{config_map, says},
+use crate::{
+    helpers::webhook::{config_map, says},
+    webhook::raw::{RawClient, review, review_of},
 };
 
 #[tokio::test]

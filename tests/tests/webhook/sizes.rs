@@ -8,9 +8,9 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use crate::webhook::{
-    raw::{RawClient, review},
-    stage::{Stage, config_map, denied, says},
+use crate::{
+    helpers::webhook::{Stage, config_map, denied, says},
+    webhook::raw::{RawClient, review},
 };
 
 /// Items with this many `<` in total. Each is encoded in six bytes on the way to a webhook.

@@ -9,10 +9,12 @@ use nsclass_testkit::{
 };
 use serde_json::json;
 
-use crate::webhook::{
-    raw::{RawClient, head, review, review_of},
-    sizes::ensure_within_memory_limit,
-    stage::config_map,
+use crate::{
+    helpers::webhook::config_map,
+    webhook::{
+        raw::{RawClient, head, review, review_of},
+        sizes::ensure_within_memory_limit,
+    },
 };
 
 #[tokio::test]

@@ -9,7 +9,7 @@ use nsclass_shared::api::{GitProvider, GitTarget, WatchRule};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::webhook::stage::{Stage, denied, says};
+use crate::helpers::webhook::{Stage, denied, says};
 
 impl Stage {
     fn object<K: serde::de::DeserializeOwned>(&self, kind: &str, spec: &Value) -> Result<K> {

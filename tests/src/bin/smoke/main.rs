@@ -26,7 +26,7 @@ async fn main() -> ExitCode {
     let args = Args::parse();
     let played = match &args.inside {
         None => outside::run(&args).await,
-        Some(dir) => inside::run(dir, &args).await,
+        Some(dir) => Box::pin(inside::run(dir, &args)).await,
     };
     played.unwrap_or_else(|error| {
         print_error(&format!("{error:#}"));

@@ -5,7 +5,7 @@ use k8s_openapi::ByteString;
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::{api::answers::server::Server, denier::Denier};
+use crate::{api::answers::server::Server, helpers::denier::Denier};
 
 #[tokio::test]
 async fn c37_a_webhook_denial_with_any_status_code_is_admission_denied() -> Result<()> {

@@ -14,9 +14,9 @@ use kube::{
 use nsclass_testkit::{eventually, until_rule_denies};
 use serde_json::{Value, json};
 
-use crate::{
+use crate::helpers::{
+    classes::{Stage, config_map, ensure_maps, follows, items, maps, objects, says},
     denier::Denier,
-    namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, items, maps, objects, says},
 };
 
 const ADMISSION: &str = "admissionregistration.k8s.io";

@@ -8,7 +8,7 @@ use kube::{Api, api::ListParams};
 use nsclass_testkit::eventually_within;
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, for_objects, items, refused, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, follows, for_objects, items, refused, says};
 
 #[tokio::test]
 async fn bad09_a_class_of_more_than_a_megabyte_is_not_accepted() -> Result<()> {

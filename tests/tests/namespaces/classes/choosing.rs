@@ -11,7 +11,7 @@ use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{eventually, holds_for};
 use serde_json::json;
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, for_objects, items, maps, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, follows, for_objects, items, maps, says};
 
 #[tokio::test]
 async fn c01_a_labelled_namespace_gets_the_objects_of_its_class() -> Result<()> {

@@ -11,7 +11,7 @@ use nsclass_testkit::{
 use serde_json::json;
 use tokio::sync::{Mutex, MutexGuard};
 
-use crate::namespaces::classes::stage::{Stage, config_map, items, says};
+use crate::helpers::classes::{Stage, config_map, items, says};
 
 static CONFIGURATION: Mutex<()> = Mutex::const_new(());
 

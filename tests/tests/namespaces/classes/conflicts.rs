@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, follows, maps, says};
+use crate::helpers::classes::{Stage, config_map, follows, maps, says};
 
 fn class(drift: &str, value: &str) -> Value {
     json!({ "resources": [config_map("a", &json!({ "k": value }))], "drift": drift })

@@ -10,7 +10,7 @@ use nsclass_shared::api::get_condition;
 use nsclass_testkit::{World, eventually};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, items, refused, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, items, refused, says};
 
 /// An item that copies `NAMESPACE/registry`.
 fn copy(namespace: &str) -> Value {

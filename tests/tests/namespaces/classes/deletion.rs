@@ -10,7 +10,7 @@ use nsclass_shared::names::FINALIZER;
 use nsclass_testkit::{World, eventually};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, maps, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, follows, maps, says};
 
 fn class(on_delete: &str, delay: &str) -> Value {
     json!({ "resources": [config_map("a", &json!({ "k": "v" }))], "onDelete": on_delete, "optOutDelay": delay })

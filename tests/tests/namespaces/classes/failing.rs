@@ -6,9 +6,9 @@ use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::{
-    configuration::Configured,
-    stage::{Stage, config_map, ensure_maps, follows, for_objects, items, maps, objects, says},
+use crate::{
+    helpers::classes::{Stage, config_map, ensure_maps, follows, for_objects, items, maps, objects, says},
+    namespaces::classes::configuration::Configured,
 };
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";

@@ -6,7 +6,7 @@ use kube::{Api, api::DeleteParams};
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, World, eventually};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{config_map, ensure_maps, items, maps, objects, says};
+use crate::helpers::classes::{config_map, ensure_maps, items, maps, objects, says};
 
 const USER: &str = "few-rights";
 

@@ -5,7 +5,7 @@ use kube::ResourceExt;
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, follows, objects, refused, says};
+use crate::helpers::classes::{Stage, follows, objects, refused, says};
 
 /// A kind with an immutable field, in two versions.
 struct Case {

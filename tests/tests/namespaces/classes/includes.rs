@@ -8,7 +8,7 @@ use kube::{
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, items, maps, refused, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, items, maps, refused, says};
 
 /// The spec of a class that includes `base` and has this item of its own.
 fn including(world: &Stage, base: &str, item: &Value) -> Value {

@@ -8,7 +8,7 @@ use kube::{Api, api::DeleteParams};
 use nsclass_testkit::{eventually, holds_for, served};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{
+use crate::helpers::classes::{
     Stage, class_says, config_map, ensure_maps, follows, items, objects, of_controller, says,
 };
 

@@ -12,7 +12,7 @@ use nsclass_shared::class::template::Template;
 use nsclass_testkit::{ScratchDir, eventually, helm::Helm};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, items, objects, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, follows, items, objects, says};
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
 const ADMINS: &str = "var.nsclass.io/admins";

@@ -11,7 +11,7 @@ use nsclass_shared::names::{FIELD_MANAGER, LOCKED_KEYS_ANNOTATION};
 use nsclass_testkit::{World, eventually, holds_for};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, follows, says};
 
 const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
 

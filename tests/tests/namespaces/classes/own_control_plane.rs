@@ -9,7 +9,7 @@ use nsclass_shared::api::{crds, get_condition};
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, holds_for};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{
+use crate::helpers::classes::{
     about, class_says, config_map, ensure_maps, follows, items, maps, of_controller, refused, says,
 };
 

@@ -9,7 +9,7 @@ use kube::{
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, for_objects, items, maps, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, follows, for_objects, items, maps, says};
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
 

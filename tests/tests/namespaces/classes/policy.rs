@@ -4,9 +4,9 @@ use anyhow::{Result, ensure};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::{
-    configuration::Configured,
-    stage::{Stage, config_map, ensure_maps, follows, items, objects, refused, says},
+use crate::{
+    helpers::classes::{Stage, config_map, ensure_maps, follows, items, objects, refused, says},
+    namespaces::classes::configuration::Configured,
 };
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";

@@ -7,7 +7,7 @@ use kube::ResourceExt;
 use nsclass_testkit::holds_for;
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, for_objects, items};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, follows, for_objects, items};
 
 /// A policy that denies all ingress, as an admin may write it: an apply that changes nothing still raises its resourceVersion.
 fn deny_all() -> Value {

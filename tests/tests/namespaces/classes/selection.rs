@@ -8,7 +8,7 @@ use nsclass_shared::api::get_condition;
 use nsclass_testkit::{World, eventually, holds_for};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, class_says, config_map, ensure_maps, refused, says};
+use crate::helpers::classes::{Stage, class_says, config_map, ensure_maps, refused, says};
 
 const ENV: &str = "var.nsclass.io/env";
 

@@ -15,9 +15,9 @@ use nsclass_shared::{api::get_condition, class_pass::status::NamespaceSummary, r
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, until_rule_denies};
 use serde_json::json;
 
-use crate::{
+use crate::helpers::{
+    classes::{config_map, ensure_maps, items, maps, of_controller, says},
     denier::Denier,
-    namespaces::classes::stage::{config_map, ensure_maps, items, maps, of_controller, says},
 };
 
 const NAMESPACES: usize = 12;

@@ -8,7 +8,7 @@ use nsclass_shared::api::{NamespaceCounts, get_condition};
 use nsclass_testkit::holds_for;
 use serde_json::json;
 
-use crate::namespaces::classes::stage::{Stage, class_says, config_map, items, maps, of_controller, says};
+use crate::helpers::classes::{Stage, class_says, config_map, items, maps, of_controller, says};
 
 #[tokio::test]
 async fn a_class_counts_its_namespaces_and_updates_its_status_every_five_seconds() -> Result<()> {

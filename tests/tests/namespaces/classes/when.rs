@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, items, objects, refused, says};
+use crate::helpers::classes::{Stage, config_map, ensure_maps, items, objects, refused, says};
 
 /// A quota for namespaces that match this selector.
 fn quota(selector: &str) -> Value {

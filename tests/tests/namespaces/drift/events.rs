@@ -9,7 +9,7 @@ use kube::{
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::json;
 
-use crate::namespaces::drift::stage::{config_map, items, maps};
+use crate::helpers::classes::{config_map, items, maps};
 
 /// Waits for an event about an object of that name.
 async fn event(world: &World, about: &str, reason: &str, note: &str) -> Result<Event> {

@@ -11,7 +11,7 @@ use kube::{
 use nsclass_testkit::{World, eventually, holds_for};
 use serde_json::{Value, json};
 
-use crate::namespaces::drift::stage::{Stage, config_map, for_objects, items, maps, objects};
+use crate::helpers::classes::{Stage, config_map, for_objects, items, maps, objects};
 
 fn policy() -> Value {
     json!({

@@ -8,7 +8,7 @@ use kube::{
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::namespaces::drift::stage::{Stage, config_map, follows, items, maps, objects};
+use crate::helpers::classes::{Stage, config_map, follows, items, maps, objects};
 
 fn policy(team: &str) -> Value {
     json!({
@@ -52,7 +52,7 @@ async fn c50_objects_that_can_no_longer_be_rendered_are_still_repaired() -> Resu
     let mark = world.mark().await?;
     world.label("pay", "team", Some("blue")).await?;
     world.ready("pay", "std").await?;
-    let asked = crate::namespaces::drift::stage::for_objects(&world.asked(mark, "pay").await?);
+    let asked = crate::helpers::classes::for_objects(&world.asked(mark, "pay").await?);
     ensure!(asked.is_empty(), "unexpected requests:\n{asked}");
     Ok(())
 }

@@ -10,7 +10,7 @@ use kube::{
 use nsclass_testkit::{eventually, holds_for};
 use serde_json::{Value, json};
 
-use crate::namespaces::drift::stage::{Stage, config_map, follows, for_objects, items, maps, objects};
+use crate::helpers::classes::{Stage, config_map, follows, for_objects, items, maps, objects};
 
 /// A policy that denies all ingress, as an admin may write it: an apply that changes nothing still raises its generation.
 fn deny_all() -> Value {

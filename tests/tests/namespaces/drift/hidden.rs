@@ -8,7 +8,7 @@ use kube::{
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::namespaces::drift::stage::{Stage, config_map, items, maps, objects};
+use crate::helpers::classes::{Stage, config_map, items, maps, objects};
 
 /// The number of repairs without a pause.
 const REPAIRS_AT_ONCE: usize = 5;

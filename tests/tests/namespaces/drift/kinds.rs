@@ -14,7 +14,7 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use crate::namespaces::drift::stage::{Stage, config_map, items, objects, of_controller};
+use crate::helpers::classes::{Stage, config_map, items, objects, of_controller};
 
 /// The CRD of a namespaced kind, in a group that only this test uses.
 fn definition(group: &str) -> Result<CustomResourceDefinition> {

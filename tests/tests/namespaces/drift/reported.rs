@@ -10,7 +10,7 @@ use kube::{
 use nsclass_testkit::{eventually, holds_for};
 use serde_json::{Value, json};
 
-use crate::namespaces::drift::stage::{Stage, config_map, for_objects, maps, says};
+use crate::helpers::classes::{Stage, config_map, for_objects, maps, says};
 
 fn class(drift: &str) -> Value {
     json!({ "drift": drift, "resources": [config_map("a", &json!({ "k": "1" })), config_map("b", &json!({ "k": "1" }))] })

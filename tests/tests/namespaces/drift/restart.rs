@@ -5,7 +5,7 @@ use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::json;
 
-use crate::namespaces::drift::stage::{config_map, items, maps, objects, of_controller};
+use crate::helpers::classes::{config_map, items, maps, objects, of_controller};
 
 #[tokio::test]
 async fn c34_changes_during_a_downtime_are_undone_after_the_restart() -> Result<()> {

@@ -11,7 +11,7 @@ use nsclass_testkit::eventually;
 use serde_json::json;
 
 use super::{ensure_grants, grant};
-use crate::namespaces::classes::stage::{Stage, items, objects, says};
+use crate::helpers::classes::{Stage, items, objects, says};
 
 #[tokio::test]
 async fn c50_c79_the_first_grants_wait_for_the_quota_and_existing_ones_stay() -> Result<()> {

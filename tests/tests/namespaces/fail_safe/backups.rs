@@ -11,7 +11,7 @@ use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually
 use serde_json::{Value, json};
 
 use super::halted;
-use crate::namespaces::classes::stage::{config_map, follows, maps};
+use crate::helpers::classes::{config_map, follows, maps};
 
 /// Copies objects as Velero does: without status, UID and field managers, and skipping those that exist.
 async fn copy(from: &ControlPlane, to: &ControlPlane, group: &str, version: &str, kind: &str) -> Result<()> {

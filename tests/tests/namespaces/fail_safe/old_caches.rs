@@ -17,7 +17,7 @@ use nsclass_testkit::{
 use serde_json::json;
 
 use super::{deny, policies};
-use crate::{front, namespaces::classes::stage::follows};
+use crate::helpers::{classes::follows, front};
 
 #[tokio::test]
 async fn c53_nothing_is_deleted_if_the_label_is_back_and_the_watch_has_not_said_so() -> Result<()> {

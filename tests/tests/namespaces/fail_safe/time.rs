@@ -6,9 +6,9 @@ use nsclass_testkit::{ControlPlane, GENEROUS, Options, Replica, Revisions, World
 use serde_json::json;
 
 use super::{deny, policies};
-use crate::{
+use crate::helpers::{
+    classes::{config_map, follows, maps, of_controller},
     leadership::LEASE_TIMES,
-    namespaces::classes::stage::{config_map, follows, maps, of_controller},
 };
 
 async fn restore(revisions: Revisions) -> Result<()> {

@@ -7,7 +7,7 @@ use nsclass_testkit::eventually;
 use serde_json::json;
 
 use super::{deny, ensure_grants, grant, policies};
-use crate::namespaces::classes::stage::{Stage, config_map, follows, items, objects};
+use crate::helpers::classes::{Stage, config_map, follows, items, objects};
 
 #[tokio::test]
 async fn c36_c53_a_typo_in_a_kind_deletes_nothing_and_a_bad_element_keeps_no_grant() -> Result<()> {

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tokio::process::Command;
 
 use super::objects::{KINDS, NAME, NUMBER_OF_EDITS, add_own, change_by_hand, item, store_definition};
-use crate::namespaces::classes::stage::{follows, objects};
+use crate::helpers::classes::{follows, objects};
 
 /// The namespaces whose objects another tool has created.
 const ADOPTED: [&str; 4] = ["kubectl", "server-side", "helm", "flux"];

@@ -10,9 +10,9 @@ use nsclass_testkit::{eventually, until_rule_denies};
 use serde_json::{Value, json};
 
 use super::objects::{KINDS, NAME, item};
-use crate::namespaces::{
-    classes::stage::{Stage, config_map, follows, for_objects, maps, objects, says},
-    plan::planned,
+use crate::{
+    helpers::classes::{Stage, config_map, follows, for_objects, maps, objects, says},
+    namespaces::plan::planned,
 };
 
 const DEPLOYMENT: [&str; 3] = KINDS[4];

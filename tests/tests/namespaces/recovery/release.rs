@@ -17,7 +17,7 @@ use nsclass_testkit::{
 use serde_json::json;
 
 use crate::{
-    leadership::LEASE_TIMES,
+    helpers::leadership::LEASE_TIMES,
     namespaces::recovery::{class, objects},
 };
 
@@ -158,7 +158,7 @@ async fn s35_another_instance_takes_over_the_bindings_of_a_released_one() -> Res
 
     // Another client adds its finalizer after the command has read the namespace.
     let rival = |_| json!({ "metadata": { "finalizers": [FINALIZER, "example.com/hold"] } });
-    let kubeconfig = crate::front::racing(cp.admin(), http::Method::PATCH, rival).await?;
+    let kubeconfig = crate::helpers::front::racing(cp.admin(), http::Method::PATCH, rival).await?;
     let release = Program::named("nsclass").args(["release", "--instance", "blue"]);
     let said = release.env("KUBECONFIG", kubeconfig.path()).exits_with(0).await?;
     let namespace = world.namespaces().get(&world.name("pay")).await?;

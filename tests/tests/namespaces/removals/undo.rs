@@ -12,9 +12,9 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use crate::namespaces::{
-    classes::stage::says,
-    removals::{allow_removals, class, fill, waiting},
+use crate::{
+    helpers::classes::says,
+    namespaces::removals::{allow_removals, class, fill, waiting},
 };
 
 const NAMESPACES: usize = 5;

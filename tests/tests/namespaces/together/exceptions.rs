@@ -7,9 +7,9 @@ use nsclass_testkit::{Identity, World, eventually};
 use serde_json::{Value, json};
 
 use super::{GRANT, MAP, Object, POLICY, QUOTA, deny, item, map};
-use crate::namespaces::{
-    classes::stage::{Stage, class_says, items, says},
-    plan::nsclass,
+use crate::{
+    helpers::classes::{Stage, class_says, items, says},
+    namespaces::plan::nsclass,
 };
 
 const ADMINS: &str = "var.nsclass.io/admins";

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{ACCOUNT, ENFORCE, Object, item, level};
 use crate::{
-    namespaces::classes::stage::{Stage, follows, says},
+    helpers::classes::{Stage, follows, says},
     policies::ask::Ask,
 };
 

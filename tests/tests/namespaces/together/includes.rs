@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
 use super::{ENFORCE, Object, POLICY, QUOTA, annotated, deny, item, level, map};
-use crate::namespaces::classes::stage::{Stage, class_says, ensure_maps, items, refused, says};
+use crate::helpers::classes::{Stage, class_says, ensure_maps, items, refused, says};
 
 #[tokio::test]
 async fn c61_the_first_item_whose_condition_matches_counts() -> Result<()> {

@@ -11,7 +11,7 @@ use nsclass_testkit::{World, eventually, served};
 use serde_json::{Value, json};
 
 use super::{GRANT, MAP, Object, POLICY, annotated, deny, item, map};
-use crate::namespaces::classes::stage::{Stage, ensure_maps, follows, items, says};
+use crate::helpers::classes::{Stage, ensure_maps, follows, items, says};
 
 pub(super) const TEAMS: &str = "var.nsclass.io/teams";
 pub(super) const RBAC: &str = "rbac.authorization.k8s.io";

@@ -10,7 +10,7 @@ use nsclass_testkit::{
 use serde_json::{Value, json};
 
 use super::{ACCOUNT, GRANT, Kind, MAP, Object, POLICY, annotated, deny, item, map};
-use crate::namespaces::classes::stage::follows;
+use crate::helpers::classes::follows;
 
 const CLAIM: Kind = ["nsclass.io/v1alpha1", "NamespaceClaim", "namespaceclaims"];
 const NAMESPACE: Kind = ["v1", "Namespace", "namespaces"];

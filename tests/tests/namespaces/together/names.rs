@@ -9,9 +9,9 @@ use nsclass_testkit::{Identity, eventually};
 use serde_json::{Value, json};
 
 use super::{GRANT, Object, item, map};
-use crate::namespaces::{
-    classes::stage::{Stage, follows, items, says},
-    plan::{nsclass, planned},
+use crate::{
+    helpers::classes::{Stage, follows, items, says},
+    namespaces::plan::{nsclass, planned},
 };
 
 /// Without encoding, the requests for two of them would be for the role binding `other`.

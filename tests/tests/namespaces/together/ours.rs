@@ -5,7 +5,7 @@ use kube::api::DeleteParams;
 use serde_json::{Value, json};
 
 use super::{GRANT, MAP, Object, POLICY, annotated, deny, item, map};
-use crate::namespaces::classes::stage::{Stage, items, says};
+use crate::helpers::classes::{Stage, items, says};
 
 #[tokio::test]
 async fn c64_a_copy_has_exactly_the_keys_of_its_source_and_is_taken_back() -> Result<()> {

@@ -5,9 +5,9 @@ use nsclass_testkit::{GENEROUS, Program};
 use serde_json::json;
 
 use super::{MAP, Object, item};
-use crate::namespaces::{
-    classes::stage::{Stage, class_says, follows, says},
-    plan::planned,
+use crate::{
+    helpers::classes::{Stage, class_says, follows, says},
+    namespaces::plan::planned,
 };
 
 #[tokio::test]

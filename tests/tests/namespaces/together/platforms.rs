@@ -12,7 +12,7 @@ use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually
 use serde_json::{Value, json};
 
 use super::life::annotate;
-use crate::{guide::followed::ensure_argocd_server_impersonates_only, namespaces::classes::stage::follows};
+use crate::helpers::{argo_cd::ensure_argocd_server_impersonates_only, classes::follows};
 
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/examples/platforms");
 

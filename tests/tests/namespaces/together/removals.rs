@@ -6,7 +6,7 @@ use nsclass_testkit::{eventually, nsclass};
 use serde_json::{Value, json};
 
 use super::{ENFORCE, MAP, Object, POLICY, annotated, deny, level, map};
-use crate::namespaces::classes::stage::{Stage, ensure_maps, follows, items, says};
+use crate::helpers::classes::{Stage, ensure_maps, follows, items, says};
 
 const SHORTS: [&str; 4] = ["a", "b", "c", "d"];
 

@@ -5,7 +5,7 @@ use nsclass_testkit::{nsclass, says};
 use serde_json::json;
 
 use super::{Kind, item};
-use crate::namespaces::classes::stage::{Stage, class_says};
+use crate::helpers::classes::{Stage, class_says};
 
 const SECRET: Kind = ["v1", "Secret", "secrets"];
 /// `private-words`, which is the refused value, in base64.

@@ -12,7 +12,7 @@ use nsclass_shared::api::{GitProvider, WatchRule};
 use nsclass_testkit::{eventually, git_server::Fault, holds_for, served};
 use serde_json::{Value, json};
 
-use crate::writeback::cluster::stage::{Stage, definition};
+use crate::helpers::writeback::{Stage, definition};
 
 #[tokio::test]
 async fn f51_a_killed_leader_loses_and_repeats_no_change() -> Result<()> {

@@ -8,7 +8,7 @@ use nsclass_shared::api::{GitTarget, WatchRule};
 use nsclass_testkit::{eventually, holds_for};
 use serde_json::json;
 
-use crate::writeback::cluster::stage::{SETTINGS, Stage};
+use crate::{helpers::writeback::SETTINGS, helpers::writeback::Stage};
 
 #[tokio::test]
 async fn f51_a_live_change_is_committed_and_keeps_comments() -> Result<()> {

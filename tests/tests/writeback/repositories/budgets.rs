@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use nsclass_manifests::limits::Limits;
 use nsclass_testkit::git_server::Origin;
 
-use crate::writeback::repositories::stage::{FILES, Live, Stage, Wanted, local};
+use crate::helpers::repositories::{FILES, Live, Stage, Wanted, local};
 
 /// Text that does not compress well.
 fn noise(bytes: usize) -> String {

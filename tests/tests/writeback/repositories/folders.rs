@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use nsclass_testkit::{eventually, git_server::Origin};
 
-use crate::writeback::repositories::stage::{FILES, KUSTOMIZATION, Live, Stage, Wanted, local};
+use crate::helpers::repositories::{FILES, KUSTOMIZATION, Live, Stage, Wanted, local};
 
 #[tokio::test]
 async fn f21_an_invalid_folder_is_not_written_until_it_is_valid_again() -> Result<()> {

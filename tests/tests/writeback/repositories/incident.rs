@@ -12,7 +12,7 @@ use nsclass_testkit::{
 use nsclass_writeback::change::Message;
 use serde_json::{Value, json};
 
-use crate::writeback::repositories::stage::{Live, Stage, Wanted, id, local};
+use crate::helpers::repositories::{Live, Stage, Wanted, id, local};
 
 const PATCH: &str = "prod/deployment-web.patch.yaml";
 

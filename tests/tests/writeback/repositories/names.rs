@@ -5,7 +5,7 @@ use nsclass_testkit::git_server::Origin;
 use nsclass_writeback::{change::Message, rules::path::unsafe_name};
 use serde_json::json;
 
-use crate::writeback::repositories::stage::{FILES, Live, Stage, Wanted, id, local};
+use crate::helpers::repositories::{FILES, Live, Stage, Wanted, id, local};
 
 /// Spellings of `.git`, and similar names that are allowed.
 fn spellings() -> Vec<String> {

@@ -12,7 +12,7 @@ use nsclass_testkit::{
 use nsclass_writeback::change::Message;
 use serde_json::json;
 
-use crate::writeback::repositories::stage::{Live, Stage, Wanted, https};
+use crate::helpers::repositories::{Live, Stage, Wanted, https};
 
 const WEB: &str = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec:\n  selector: {matchLabels: {app: web}}\n  template:\n    metadata: {labels: {app: web}}\n    spec:\n      containers:\n      - name: web\n        image: example.com/web:1.0\n        resources: {limits: {memory: 128Mi}}\n";
 const FILES: &[(&str, &str)] = &[

@@ -9,7 +9,7 @@ use nsclass_testkit::{
 };
 use nsclass_writeback::git::{Budget, Pushed, Repository};
 
-use crate::writeback::repositories::stage::{FILES, Live, SETTINGS, Stage, Wanted, https, local};
+use crate::{helpers::repositories::FILES, helpers::repositories::Live, helpers::repositories::SETTINGS, helpers::repositories::Stage, helpers::repositories::Wanted, helpers::repositories::https, helpers::repositories::local};
 
 /// Workers that read the branch only when they write.
 fn never_polls() -> Wanted {

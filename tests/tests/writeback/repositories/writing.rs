@@ -14,7 +14,7 @@ use nsclass_writeback::{
 };
 use serde_json::json;
 
-use crate::writeback::repositories::stage::{FILES, KUSTOMIZATION, Live, SETTINGS, Stage, Wanted, https, id, local};
+use crate::helpers::repositories::{FILES, KUSTOMIZATION, Live, SETTINGS, Stage, Wanted, https, id, local};
 
 #[tokio::test]
 async fn f51_changes_in_one_window_are_one_commit() -> Result<()> {

@@ -1,0 +1,3 @@
+//! Claims during faults.
+
+mod faults;

@@ -1,0 +1,23 @@
+//! The second tier, which `cargo e2e` runs: the tests that are slow by nature. They run other programs, or wait for a timeout.
+//!
+//! They get their control planes as the first tier does, and a suite with the same name there has its quick tests.
+
+#[path = "../helpers/mod.rs"]
+mod helpers;
+
+mod certificates;
+mod claims;
+mod dashboard;
+mod demo;
+mod guide;
+mod harness;
+mod installation;
+mod leadership;
+mod namespaces;
+mod nsclass_smoke;
+mod scope;
+mod soak;
+mod upgrade;
+mod webhook;
+mod workflows;
+mod writeback;

@@ -1,0 +1,3 @@
+//! Remedies that take a minute to show their effect.
+
+mod remedies;

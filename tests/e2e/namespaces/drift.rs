@@ -1,0 +1,4 @@
+//! Drift that goes on, and kinds that stay unavailable.
+
+mod damped;
+mod unavailable;

@@ -1,0 +1,3 @@
+//! The scope during an outage.
+
+mod outage;

@@ -1,0 +1,3 @@
+//! The webhook with several replicas.
+
+mod replicas;

@@ -1,0 +1,4 @@
+//! Write-back with other tools, and during outages and takeovers.
+
+mod cluster;
+mod repositories;

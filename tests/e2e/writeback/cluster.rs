@@ -1,0 +1,15 @@
+//! Write-back from the real API server to a real Git server.
+
+mod admission;
+mod appliers;
+mod branches;
+mod guide;
+mod mutation;
+mod overlay;
+mod present;
+mod readers;
+mod rights;
+mod scope;
+mod signing;
+mod standby;
+mod suspend;

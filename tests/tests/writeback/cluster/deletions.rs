@@ -1,0 +1,85 @@
+//! An object that exists keeps its document, also if its rule no longer selects it (folders.md F50).
+
+use anyhow::{Result, ensure};
+use k8s_openapi::api::{core::v1::Event, rbac::v1::Role};
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
+use nsclass_shared::api::WatchRule;
+use nsclass_testkit::{eventually, git_server::Fault};
+use serde_json::json;
+
+use crate::helpers::writeback::Stage;
+
+#[tokio::test]
+async fn f50_an_object_with_an_unusual_name_is_found_when_it_is_back_without_its_label() -> Result<()> {
+    let stage = Stage::open("f50-name").await?;
+    let _operator = stage.operator().await?;
+    stage.provider("pay", json!({})).await?;
+    stage.target("pay", "apps", json!({})).await?;
+    let (name, labels) = ("Site Admins#1", json!({ "tier": "web" }));
+    let spec = json!({
+        "targetRef": { "name": "apps" }, "author": { "user": "test-admin", "groups": ["system:masters"] },
+        "rules": [{ "apiGroups": ["rbac.authorization.k8s.io"], "resources": ["roles"], "labelSelector": { "matchLabels": labels } }],
+    });
+    stage.make::<WatchRule>("pay", "web", spec).await?;
+    stage.ready().await?;
+    let path = format!("/apis/rbac.authorization.k8s.io/v1/namespaces/{}/roles", stage.name("pay"));
+    stage.post(&path, &json!({ "metadata": { "name": name, "labels": labels } })).await?;
+    eventually("it has a document", async || {
+        ensure!(stage.origin.files()?.values().any(|text| text.contains(name)));
+        Ok(())
+    })
+    .await?;
+    let before = stage.origin.tip()?;
+    stage.server.fault(Fault::Broken);
+    stage.of::<Role>("pay").delete(name, &DeleteParams::default()).await?;
+    stage.post(&path, &json!({ "metadata": { "name": name } })).await?;
+    stage.server.fault(Fault::None);
+    eventually("an event says that its document stays", async || {
+        let events = json!(stage.of::<Event>("pay").list(&ListParams::default()).await?.items).to_string();
+        ensure!(events.contains("the change of its existence"), "{events}");
+        Ok(())
+    })
+    .await?;
+    ensure!(stage.origin.tip()? == before);
+    Ok(())
+}
+
+#[tokio::test]
+async fn f50_an_object_that_is_back_without_its_label_keeps_its_document_and_an_event_says_so() -> Result<()> {
+    let stage = Stage::open("f50-label").await?;
+    let _operator = stage.operator().await?;
+    stage.provider("pay", json!({})).await?;
+    stage.target("pay", "apps", json!({})).await?;
+    let spec = json!({
+        "targetRef": { "name": "apps" }, "author": { "user": "test-admin", "groups": ["system:masters"] },
+        "rules": [{ "apiGroups": [""], "resources": ["configmaps"], "labelSelector": { "matchLabels": { "tier": "web" } } }],
+    });
+    stage.make::<WatchRule>("pay", "web", spec).await?;
+    stage.ready().await?;
+    let names = ["left", "right"];
+    for name in names {
+        stage.put("pay", name, "first").await?;
+        let label = Patch::Merge(json!({ "metadata": { "labels": { "tier": "web" } } }));
+        stage.maps("pay").patch(name, &PatchParams::default(), &label).await?;
+    }
+    eventually("both have a document", async || {
+        ensure!(stage.origin.files()?.values().filter(|text| text.contains("tier: web")).count() == 2);
+        Ok(())
+    })
+    .await?;
+    let before = stage.origin.tip()?;
+    stage.server.fault(Fault::Broken);
+    for name in names {
+        stage.maps("pay").delete(name, &DeleteParams::default()).await?;
+        stage.put("pay", name, "again").await?;
+    }
+    stage.server.fault(Fault::None);
+    eventually("each object has its own event", async || {
+        let events = json!(stage.of::<Event>("pay").list(&ListParams::default()).await?.items).to_string();
+        ensure!(names.iter().all(|it| events.contains(&format!("{it}: the change of its existence"))), "{events}");
+        Ok(())
+    })
+    .await?;
+    ensure!(stage.origin.tip()? == before);
+    Ok(())
+}
