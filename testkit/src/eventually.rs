@@ -5,6 +5,8 @@ use std::{fmt::Display, time::Duration};
 use anyhow::{Result, anyhow};
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::crashes;
+
 /// The deadline of [`eventually`]. Far longer than any step takes, so that tests do not fail on a busy machine.
 pub const GENEROUS: Duration = Duration::from_mins(3);
 
@@ -24,7 +26,7 @@ pub(crate) struct Ended(pub(crate) String);
 ///
 /// # Errors
 /// When the deadline passes. The error says what was awaited, for how long, and the last error of the probe. At once, if the probe
-/// fails because a process has ended.
+/// fails because a process has ended, or if a controller or webhook of the test has crashed.
 pub async fn eventually<T, F>(what: impl Display, probe: F) -> Result<T>
 where
     F: AsyncFnMut() -> Result<T>,
@@ -45,7 +47,9 @@ where
     let mut last = None;
     loop {
         // A probe that hangs (on a paused server) must not exceed the deadline either.
-        match timeout_at(end, probe()).await {
+        let probed = timeout_at(end, probe()).await;
+        crashes::ensure_none()?;
+        match probed {
             Ok(Ok(found)) => return Ok(found),
             Ok(Err(ended)) if ended.is::<Ended>() => return Err(ended),
             Ok(Err(seen)) => last = Some(seen),
@@ -71,7 +75,9 @@ where
 {
     let start = Instant::now();
     loop {
-        if let Err(seen) = probe().await {
+        let probed = probe().await;
+        crashes::ensure_none()?;
+        if let Err(seen) = probed {
             return Err(anyhow!("held only {:?} of {span:?}: {what}; seen: {seen:#}", start.elapsed()));
         }
         if start.elapsed() >= span {

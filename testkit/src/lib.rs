@@ -12,6 +12,7 @@ pub mod browser;
 pub mod claims;
 pub mod control_plane;
 pub mod cpu;
+mod crashes;
 mod eventually;
 mod flux;
 pub mod git_server;

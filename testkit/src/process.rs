@@ -25,7 +25,10 @@ use rustix::{
 };
 use tokio::time::{Instant, sleep};
 
-use crate::eventually::{Ended, eventually};
+use crate::{
+    crashes,
+    eventually::{Ended, eventually},
+};
 
 pub use janitor::ScratchDir;
 pub(crate) use spawner::setpriv;
@@ -236,6 +239,12 @@ impl Process {
 
     fn child(&self) -> MutexGuard<'_, Child> {
         lock(&self.child)
+    }
+}
+
+impl crashes::Child for Process {
+    fn end(&self) -> Option<(ExitStatus, anyhow::Error)> {
+        Some((self.exit_status().ok()??, self.ensure_running().err()?))
     }
 }
 

@@ -9,6 +9,7 @@ use std::{
     fs,
     path::{Path, PathBuf},
     process::ExitStatus,
+    sync::Arc,
     time::Duration,
 };
 
@@ -17,6 +18,7 @@ use nsclass_shared::runtime::LogFormat;
 
 use crate::{
     ControlPlane, GENEROUS, Identity, cpu,
+    crashes::{self, Child},
     process::{Launch, Process, ScratchDir},
 };
 pub(crate) use binaries::WORKSPACE;
@@ -24,10 +26,10 @@ pub(crate) use binaries::WORKSPACE;
 /// How long a program may take to end after SIGTERM: what Kubernetes gives a pod.
 const GRACE: Duration = Duration::from_secs(30);
 
-/// A running program of this workspace. Killed on drop. A malformed line in the operator's log then fails the test.
+/// A running program of this workspace. Killed on drop. A crash of the operator, or a malformed line in its log, then fails the test.
 #[derive(Debug)]
 pub struct Program {
-    process: Process,
+    process: Arc<Process>,
     stdout: PathBuf,
     stderr: PathBuf,
     log_format: Option<LogFormat>,
@@ -137,6 +139,9 @@ impl Drop for Program {
         if let Some(format) = self.log_format
             && !std::thread::panicking()
         {
+            let crash = self.process.end().filter(|(status, _)| crashes::is_crash(*status));
+            assert!(crash.is_none(), "{}", crash.map(|(_, error)| error.to_string()).unwrap_or_default());
+
             let checked = log_check::check(&self.stderr().unwrap_or_default(), format);
             assert!(checked.is_ok(), "the log has a malformed line: {checked:?}");
         }
@@ -210,6 +215,11 @@ impl Setup {
             stdout: stdout.clone(),
             stderr: stderr.clone(),
         })?;
+
+        let process = Arc::new(process);
+        if log_format.is_some() {
+            crashes::watch(Arc::<Process>::downgrade(&process));
+        }
         Ok(Program { process, stdout, stderr, log_format, dir })
     }
 }

@@ -5,6 +5,7 @@ mod audit;
 mod cleanup;
 mod clients;
 mod control_plane;
+mod crashes;
 mod install;
 mod program;
 mod ps;

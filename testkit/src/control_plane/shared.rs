@@ -20,6 +20,7 @@ use nsclass_shared::mutex::lock;
 use tokio::sync::OnceCell;
 
 use super::{ControlPlane, Exclusive, slots::SLOTS};
+use crate::crashes::{self, Watched};
 
 /// How long an unused control plane waits for another test of its suite.
 const LINGER: Duration = Duration::from_secs(45);
@@ -31,7 +32,10 @@ const SHORT_LINGER: Duration = Duration::from_secs(3);
 type Once<T> = OnceCell<Result<T, String>>;
 
 /// The results of [`ControlPlane::once`], by name.
-pub(super) type Fixtures = Mutex<BTreeMap<&'static str, Arc<Once<Arc<dyn Any + Send + Sync>>>>>;
+pub(super) type Fixtures = Mutex<BTreeMap<&'static str, Arc<Once<Fixture>>>>;
+
+/// A result of [`ControlPlane::once`], and the programs that run for it.
+type Fixture = (Arc<dyn Any + Send + Sync>, Vec<Watched>);
 
 /// The control plane of a suite.
 type Suite = OnceCell<Exclusive>;
@@ -57,7 +61,12 @@ impl ControlPlane {
         set_up: impl AsyncFnOnce() -> Result<T>,
     ) -> Result<Arc<T>> {
         let cell = Arc::clone(lock(&self.fixtures).entry(name).or_default());
-        let fixture = get_or_make(&cell, async || Ok(Arc::new(set_up().await?) as Arc<dyn Any + Send + Sync>)).await?;
+        let make = async || {
+            let (made, programs) = crashes::started_by(set_up()).await;
+            Ok((Arc::new(made?) as Arc<dyn Any + Send + Sync>, programs))
+        };
+        let (fixture, programs) = get_or_make(&cell, make).await?;
+        crashes::share(&programs);
         fixture.downcast().map_err(|_| anyhow!("{name} was set up with another type"))
     }
 }
