@@ -208,6 +208,14 @@ mod tests {
         assert!(guard.end_writes().now_or_never().is_some() && !guard.may_write());
     }
 
+    #[test]
+    fn f57_s42_a_leader_begins_no_series_after_its_deadline() {
+        let guard = LeaderGuard::leading();
+        assert!(guard.begin_series().is_some());
+        guard.extend(guard.now());
+        assert!(guard.begin_series().is_none());
+    }
+
     #[tokio::test]
     async fn fault07_no_write_begins_after_the_lease_task_panicked() {
         let guard = LeaderGuard::leading();

@@ -36,3 +36,33 @@ impl Evidence {
         untried.min().unwrap_or(Self::Applied)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn c131_an_item_whose_result_is_unknown_is_not_applied_also_beside_an_old_failure() {
+        let revision = Revision::of_spec(&json!(1));
+        let canary = NamespaceSummary {
+            ready: Some(false),
+            reason: Reason::NotOwned.to_string(),
+            revision: Some(revision),
+            ..NamespaceSummary::default()
+        };
+        let old = json!({ "name": "ConfigMap old", "reason": "NotOwned", "hash": "same", "before": "same" });
+        let edited = |reason: &str| json!({ "name": "Meter new", "reason": reason, "hash": "edited" });
+
+        for (items, expected) in [
+            (json!([old]), Evidence::Applied),
+            (json!([old, edited("KindUnreachable")]), Evidence::Pending),
+            (json!([old, edited("Applying")]), Evidence::Pending),
+            (json!([old, edited("InvalidManifest")]), Evidence::Missing),
+        ] {
+            let failures = Failures { revision, items: serde_json::from_value(items).unwrap() };
+            assert_eq!(Evidence::of(&canary, revision, Some(&failures)), expected, "{failures:?}");
+        }
+    }
+}

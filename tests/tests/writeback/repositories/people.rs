@@ -9,7 +9,7 @@ use nsclass_testkit::{
 };
 use nsclass_writeback::git::{Budget, Pushed, Repository};
 
-use crate::{helpers::repositories::FILES, helpers::repositories::Live, helpers::repositories::SETTINGS, helpers::repositories::Stage, helpers::repositories::Wanted, helpers::repositories::https, helpers::repositories::local};
+use crate::helpers::repositories::{FILES, Live, SETTINGS, Stage, Wanted, https, local};
 
 /// Workers that read the branch only when they write.
 fn never_polls() -> Wanted {
@@ -68,8 +68,13 @@ async fn f57_a_commit_that_was_not_fetched_yet_is_not_overwritten() -> Result<()
 }
 
 #[tokio::test]
-async fn f57_a_push_overwrites_no_commit_that_came_after_the_fetch() -> Result<()> {
+async fn f57_a_push_overwrites_no_commit_that_came_after_the_fetch_and_restores_none_that_went() -> Result<()> {
     let origin = Origin::with(FILES)?;
+    let first = origin.tip()?;
+    let person = origin.person("reviewer")?;
+    person.write("README.md", "A password.\n")?;
+    person.push("Add a note")?;
+
     let remote = local(&origin)?;
     let directory = tempfile::tempdir()?;
     let budget = Budget { repository: 1 << 20, transfer: GENEROUS, local: GENEROUS };
@@ -77,13 +82,17 @@ async fn f57_a_push_overwrites_no_commit_that_came_after_the_fetch() -> Result<(
     repository.prepare().await?;
     let fetched = repository.fetch(&remote, Some("main")).await?;
 
-    let person = origin.person("reviewer")?;
     person.write("README.md", "Added meanwhile.\n")?;
-    person.push("Add a note")?;
+    person.push("Correct the note")?;
     let tip = origin.tip()?;
 
     ensure!(repository.push(&remote, "main", Some(&fetched), &fetched).await? == Pushed::Moved);
     ensure!(origin.tip()? == tip);
+
+    // Only the lease refuses this push, because it is a fast-forward.
+    person.rewrite(&first)?;
+    ensure!(repository.push(&remote, "main", Some(&fetched), &fetched).await? == Pushed::Moved);
+    ensure!(origin.tip()? == first);
     Ok(())
 }
 
