@@ -8,12 +8,17 @@ use tempfile::{TempDir, tempdir};
 
 const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/examples/pull-requests");
 
-struct Repository(TempDir);
+struct Repository {
+    directory: TempDir,
+    /// The commands of the matrix. By default, those of the example.
+    build: Option<String>,
+    samples: &'static str,
+}
 
 impl Repository {
     /// Checks out the merge of a pull request. Two scripts make its base and its change.
     fn merging(base: &str, change: &str) -> Self {
-        let repository = Self(tempdir().unwrap());
+        let repository = Self { directory: tempdir().unwrap(), build: None, samples: "" };
         let commit = "git add -A; git commit -q --allow-empty -m change";
         let script = format!(
             "git init -q -b main; git config user.name Test; git config user.email test@example.com
@@ -25,11 +30,20 @@ impl Repository {
         repository
     }
 
+    fn built_by(self, commands: &str) -> Self {
+        Self { build: Some(commands.to_owned()), ..self }
+    }
+
+    /// Its Namespaces are not in Git, or only as samples.
+    fn with_only_classes(self, samples: &'static str) -> Self {
+        Self { samples, ..self.built_by(r#"cp -r classes "$OUT""#) }
+    }
+
     fn shell(&self, script: &str) -> Command {
         let programs = Path::new(env!("CARGO_BIN_EXE_nsclass")).parent().unwrap();
         let kustomize = assets::find(&KUSTOMIZE).unwrap();
         let mut command = Command::new("bash");
-        command.args(["-e", "-o", "pipefail", "-c", script]).current_dir(&self.0).env_clear();
+        command.args(["-e", "-o", "pipefail", "-c", script]).current_dir(&self.directory).env_clear();
         command
             .env("PATH", format!("{}:{}:{}", programs.display(), kustomize.display(), std::env::var("PATH").unwrap()))
             .env("EXAMPLE", EXAMPLE);
@@ -42,12 +56,14 @@ impl Repository {
         let workflow = fs::read_to_string(format!("{EXAMPLE}/workflow.yaml")).unwrap();
         let workflow: Value = serde_saphyr::from_str(&workflow).unwrap();
         let script = workflow["jobs"]["plan"]["steps"][3]["run"].as_str().unwrap();
+        let default_build = workflow["jobs"]["plan"]["strategy"]["matrix"]["include"][0]["build"].as_str().unwrap();
         let mut names_label = false;
         let passes = ["false", "true"].map(|accepted| {
             let runner = tempdir().unwrap();
             let summary = runner.path().join("summary");
             let mut job = self.shell(script);
             job.env("RUNNER_TEMP", runner.path()).env("GITHUB_STEP_SUMMARY", &summary).env("ACCEPTED", accepted);
+            job.env("BUILD", self.build.as_deref().unwrap_or(default_build)).env("SAMPLES", self.samples);
             let output = job.output().unwrap();
 
             let summary = fs::read_to_string(summary).unwrap().replace('\\', "");
@@ -91,9 +107,15 @@ fn c134_the_label_accepts_losses_but_no_mistake_and_no_cut() {
 fn c134_a_sample_of_the_pull_request_counts_for_both_sides() {
     let base = format!("{OLD}; rm -r namespaces");
     let change = edit_class("s/{ port: 8080 }/&, { port: 8443 }/");
-    assert_eq!(Repository::merging(&base, &change).passes("add a sample Namespace"), [false, true]);
+    assert_eq!(
+        Repository::merging(&base, &change).with_only_classes("").passes("add a sample Namespace"),
+        [false, true]
+    );
     let with_sample = format!(r#"{change}; cp -R "$EXAMPLE/old/namespaces" samples"#);
-    assert_eq!(Repository::merging(&base, &with_sample).passes("gain ingress"), [true, true]);
+    assert_eq!(
+        Repository::merging(&base, &with_sample).with_only_classes("samples").passes("gain ingress"),
+        [true, true]
+    );
 }
 
 #[test]
@@ -101,33 +123,42 @@ fn c134_an_edited_sample_hides_no_loss() {
     let base = format!("{OLD}; mv namespaces samples");
     let class = edit_class("s/admins:/owners:/; s/Inputs.admins/Inputs.owners/");
     let change = format!(r#"{class}; sed s/admins/owners/ "$EXAMPLE/old/namespaces/shop.yaml" >samples/shop.yaml"#);
-    assert_eq!(Repository::merging(&base, &change).passes("loses ClusterRole admin"), [false, true]);
+    assert_eq!(
+        Repository::merging(&base, &change).with_only_classes("samples").passes("loses ClusterRole admin"),
+        [false, true]
+    );
 }
 
 #[test]
 fn c134_a_deleted_sample_hides_no_cut() {
     let base = format!("{OLD}; mv namespaces samples");
-    let change = format!("{}; rm -r samples", edit_class("s/ingress:/egress:/; s/- from:/- to:/"));
-    assert_eq!(Repository::merging(&base, &change).passes("cut: DNS"), [false, false]);
+    let change =
+        format!("{}; rm samples/*; touch samples/.gitkeep", edit_class("s/ingress:/egress:/; s/- from:/- to:/"));
+    assert_eq!(Repository::merging(&base, &change).with_only_classes("samples").passes("cut: DNS"), [false, false]);
 }
 
 #[test]
-fn c134_linked_classes_are_checked_and_an_empty_folder_is_no_error() {
-    let base = format!(
-        "{OLD}; mv classes real; mkdir classes samples; ln -s ../real/web-team.yaml classes; touch samples/.gitkeep"
-    );
-    let cut = edit_class("s/ingress:/egress:/; s/- from:/- to:/");
-    assert_eq!(Repository::merging(&base, &cut).passes("cut: DNS"), [false, false]);
-    assert_eq!(Repository::merging(&base, "true").passes("from files"), [true, true]);
+fn c142_a_command_that_fails_for_the_change_is_a_mistake_also_before_one_that_works() {
+    for commands in [
+        r#"cp -r no-such-folder "$OUT"; cp -r classes namespaces "$OUT""#,
+        r#"kustomize build classes | cat >"$OUT/all.yaml""#,
+        r#"cp -r classes namespaces "$OTU/""#,
+    ] {
+        assert_eq!(
+            Repository::merging(OLD, "true").built_by(commands).passes("cannot build the files"),
+            [false, false]
+        );
+    }
+    assert_eq!(Repository::merging(OLD, "true").built_by("true").passes("not valid"), [false, false]);
 }
 
 #[test]
 fn c134_the_first_classes_are_only_validated() {
-    assert_eq!(Repository::merging("true", OLD).passes("only validated"), [true, true]);
+    assert_eq!(Repository::merging("true", OLD).passes("only validated"), [false, true]);
     let mistyped = format!("{OLD}; {}", edit_class("s/ports/port/"));
     assert_eq!(Repository::merging("true", &mistyped).passes("only validated"), [false, false]);
 
-    let only_namespaces = format!("{OLD}; rm -r classes");
+    let only_namespaces = format!("{OLD}; rm classes/*; touch classes/.gitkeep");
     assert_eq!(Repository::merging(&only_namespaces, OLD).passes("Not checked"), [false, true]);
 }
 
@@ -142,23 +173,27 @@ fn c142_the_summary_says_why_the_job_fails() {
     for (change, words, expected) in [
         (namespace("pod-security.kubernetes.io/enforce: restricted"), "Not checked (workloads)", [false, true]),
         (namespace("nsclass.io/class: web-team"), "nsclass.io/class", [false, false]),
-        (
-            "echo 'resources: [missing.yaml]' >classes/kustomization.yaml".to_owned(),
-            "kustomize cannot build the files",
-            [false, false],
-        ),
+        ("rm -r namespaces".to_owned(), "cannot build the files", [false, false]),
     ] {
         assert_eq!(Repository::merging(&base, &change).passes(words), expected, "{change}");
     }
 }
 
 #[test]
-fn c142_the_folders_of_the_gitops_example_are_built() {
-    let base = r#"cp -R "$EXAMPLE"/../gitops/{classes,clusters/north/namespaces} ."#;
-    let fewer_rules = r#"sed 's|pods/log, ||' "$EXAMPLE/../gitops/classes/developer.yaml" >classes/developer.yaml"#;
-    assert_eq!(Repository::merging(base, "touch README.md").passes("Passed"), [true, true]);
-    assert_eq!(Repository::merging(base, fewer_rules).passes("on pods/log in shop"), [false, true]);
+fn c142_both_clusters_of_the_gitops_example_are_checked_as_they_are() {
+    let workflow = fs::read_to_string(format!("{EXAMPLE}/workflow.yaml")).unwrap();
+    let (_, commands) = workflow.lines().find_map(|line| line.split_once("#   ")).unwrap();
+    let base = r#"cp -R "$EXAMPLE"/../gitops/* ."#;
+    let edit = |file: &str, substitution: &str| format!(r#"sed '{substitution}' "$EXAMPLE/../gitops/{file}" >{file}"#);
 
-    let broken = format!("{base}; rm namespaces/shop.yaml");
-    assert_eq!(Repository::merging(&broken, base).passes("cannot build the base"), [false, true]);
+    for (cluster, team) in [("north", "shop"), ("south", "ledger")] {
+        let passes = |base: &str, change: &str, words: &str| {
+            Repository::merging(base, change).built_by(&commands.replace("north", cluster)).passes(words)
+        };
+        let namespace = format!("clusters/{cluster}/namespaces/{team}.yaml");
+        assert_eq!(passes(base, "touch README.md", "**Passed**"), [true, true]);
+        assert_eq!(passes(base, &edit(&namespace, "s/-devs/-dev/"), &format!("{team}-devs loses")), [false, true]);
+        assert_eq!(passes(base, &edit("classes/developer.yaml", "s|pods/log, ||"), "on pods/log"), [false, true]);
+        assert_eq!(passes(&format!("{base}; rm {namespace}"), base, "cannot build the base"), [false, true]);
+    }
 }

@@ -1,8 +1,5 @@
 # Checks pull requests on GitHub, without a cluster and without credentials. Copy it to .github/workflows/plan.yaml.
-#
-# The repository has its classes in classes/. It can have Namespaces in namespaces/. For other folders, edit the step Check.
-# A folder that has a kustomization is built with kustomize.
-# Namespaces in samples/ are only test data for the plan. Do not apply them to a cluster.
+# Then fill in the two values under env, and the commands under matrix.
 name: Plan
 
 on:
@@ -24,7 +21,19 @@ env:
 
 jobs:
   plan:
+    name: plan (${{ matrix.cluster }})
     runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        # For each cluster, the commands that put its classes, Namespaces, policies and roles into the folder $OUT. They
+        # run for the base and for the change. The plan sees nothing else. With kustomize, for example:
+        #   for part in classes namespaces; do kustomize build clusters/north/$part >"$OUT/$part.yaml"; done
+        include:
+          - cluster: production
+            build: cp -r classes namespaces "$OUT"
+            # A folder with Namespaces that are only test data for the plan, if you have one.
+            samples: ""
     steps:
       - id: cache
         uses: actions/cache@v5.0.1
@@ -47,14 +56,13 @@ jobs:
         if: github.event_name != 'push'
         shell: bash
         env:
+          BUILD: ${{ matrix.build }}
+          SAMPLES: ${{ matrix.samples }}
           # Only the run that the label starts accepts anything. After a further push or label, remove it and add it again.
           # A merge queue has no labels, and its pull requests have passed. It fails only for mistakes and cuts.
           ACCEPTED: ${{ github.event_name == 'merge_group' || (github.event.action == 'labeled' && github.event.label.name == 'accept-losses') }}
           QUEUE_BASE: ${{ github.event.merge_group.base_sha }}
         run: |
-          classes=classes
-          namespaces=namespaces
-
           # The log shows text from the pull request, which the runner must not take for its own commands.
           token=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
           echo "::stop-commands::$token"
@@ -88,39 +96,14 @@ jobs:
             cat "$errors"
           }
 
-          # Prints the path of a folder's manifests, or nothing if it has none. The second word names the built file.
-          manifests() {
-            local built=$RUNNER_TEMP/$2.yaml
-            if [ -f "$1/kustomization.yaml" ] || [ -f "$1/kustomization.yml" ] || [ -f "$1/Kustomization" ]; then
-              kustomize build "$1" >"$built" 2>"$errors" || return 1
-              if [ -s "$built" ]; then echo "$built"; fi
-            elif [ -d "$1" ] && [ -n "$(find "$1/" -name '*.yaml' -o -name '*.yml' -o -name '*.json')" ]; then
-              echo "$1"
-            fi
+          # build CHECKOUT FOLDER
+          build() {
+            mkdir "$2"
+            (cd "$1" && OUT=$2 bash -euo pipefail -c "${BUILD:?}") </dev/null 2>"$errors"
           }
 
           has_mistake=false
           needs_label=false
-          if ! { new_classes=$(manifests "$classes" classes) && new_namespaces=$(manifests "$namespaces" namespaces) &&
-            new_samples=$(manifests samples samples); }; then
-            show_errors "**Failed**: kustomize cannot build the files. No label accepts that."
-            exit 1
-          fi
-          # A broken base must not keep a pull request from repairing it.
-          if ! { old_classes=$(manifests "$base/$classes" base-classes) && old_namespaces=$(manifests "$base/$namespaces" base-namespaces) &&
-            old_samples=$(manifests "$base/samples" base-samples); }; then
-            needs_label=true
-            mv "$errors" "$errors.base"
-          fi
-
-          # Add --config and --api-resources to this list if your classes need them.
-          new=(-R -f "${new_classes:-$classes}")
-          old=(--base "$old_classes")
-          if [ -n "$new_namespaces" ]; then new+=(-f "$new_namespaces"); fi
-          if [ -n "$old_namespaces" ]; then old+=(--base "$old_namespaces"); fi
-          without_samples=("${old[@]}" "${new[@]}")
-          if [ -n "$new_samples" ]; then new+=(-f "$new_samples"); old+=(--base "$new_samples"); fi
-
           conclude() {
             if $has_mistake; then exit 1; fi
             if $needs_label && [ "$ACCEPTED" != true ]; then
@@ -130,22 +113,24 @@ jobs:
             exit 0
           }
 
-          if ! nsclass validate "${new[@]}" >"$errors" 2>&1; then
+          # Add --config and --api-resources to this list if your classes need them.
+          new=(-R -f "$RUNNER_TEMP/new")
+          if ! build . "$RUNNER_TEMP/new"; then
+            show_errors "**Failed**: the commands cannot build the files. No label accepts that."
+            exit 1
+          fi
+          samples=${SAMPLES:-}
+          if ! nsclass validate "${new[@]}" ${samples:+-f "$samples"} >"$errors" 2>&1; then
             has_mistake=true
             show_errors "**Failed**: the files are not valid. No label accepts that."
           else
             cat "$errors"
           fi
-          if $needs_label; then
-            mv "$errors.base" "$errors"
-            show_errors "**Not checked**: kustomize cannot build the base, so the files were only validated."
-            conclude
-          elif [ -z "$old_classes" ] && [ -n "$old_namespaces" ]; then
+
+          # A broken base must not keep a pull request from repairing it.
+          if ! build "$base" "$RUNNER_TEMP/old" || ! grep -Rqs NamespaceClass "$RUNNER_TEMP/old"; then
             needs_label=true
-            say "**Not checked**: the base has no classes yet, so the files were only validated. Its namespaces can lose something."
-            conclude
-          elif [ -z "$old_classes" ]; then
-            say "The base has no classes yet, so the files were only validated."
+            show_errors "**Not checked**: the commands cannot build the base, or it has no classes. So the files were only validated."
             conclude
           fi
 
@@ -175,12 +160,13 @@ jobs:
           if [ "$ACCEPTED" = true ]; then
             say "This run accepts what the plan says about removals, losses and workloads."
           fi
-          plan "${old[@]}" "${new[@]}" || has_mistake=true
+          sides=(--base "$RUNNER_TEMP/old" "${new[@]}")
+          plan "${sides[@]}" ${samples:+--base "$samples" -f "$samples"} || has_mistake=true
 
           # An edit of a sample changes no real namespace, so it must not hide what these lose. The label accepts that an
           # outdated sample is blocked, because the edit of the sample can be what corrects it.
-          if [ -n "$old_samples" ] && ! git diff --quiet --no-renames --diff-filter=MD "$base_commit" -- samples; then
+          if [ -n "$samples" ] && ! git diff --quiet --no-renames --diff-filter=MD "$base_commit" -- "$samples"; then
             say "## With the samples of the base"
-            plan "${without_samples[@]}" --base "$old_samples" -f "$old_samples" || needs_label=true
+            plan "${sides[@]}" --base "$base/$samples" -f "$base/$samples" || needs_label=true
           fi
           conclude
