@@ -4,8 +4,8 @@ use anyhow::{Result, ensure};
 use nsclass_testkit::{Identity, eventually, says};
 use serde_json::{Value, json};
 
-use crate::{helpers::plans::class, helpers::plans::plan};
 use super::{open, reader};
+use crate::helpers::plans::{class, plan};
 
 const CHECKS: &str = "--fail-on losses,workloads,network";
 
@@ -61,15 +61,13 @@ async fn c133_plain_objects_are_compared_with_the_role_of_the_example_and_named_
         )?;
     }
 
-    // A limit that the manifest lacks goes only if the last apply had it.
+    // A limit that the manifest lacks counts as removed. Helm leaves kubectl's record of an earlier apply as it is.
     let mut extended = placed(quota(9));
     extended["spec"]["hard"]["services"] = json!(5);
-    for (last_applied, code) in [(quota(9), 0), (extended.clone(), 3)] {
-        extended["metadata"]["annotations"]["kubectl.kubernetes.io/last-applied-configuration"] =
-            json!(last_applied.to_string());
-        world.cp.apply_yaml(&extended.to_string()).await?;
-        plan(&world, &job, &files(placed(quota(9))), CHECKS, code).await?;
-    }
+    extended["metadata"]["annotations"]["kubectl.kubernetes.io/last-applied-configuration"] =
+        json!(quota(9).to_string());
+    world.cp.apply_yaml(&extended.to_string()).await?;
+    says(&plan(&world, &job, &files(placed(quota(9))), CHECKS, 3).await?, &["no quota limits services any more"])?;
 
     // A manifest that the files lack is no deletion, and its kind is not read.
     let said = plan(&world, &reader, &class(&world, &spec), CHECKS, 0).await?;

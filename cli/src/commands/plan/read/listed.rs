@@ -1,6 +1,6 @@
 //! Lists the guardrails of a cluster, and turns those of the files into writes (class.md C133).
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
 use kube::{
     Api, Client, ResourceExt,
@@ -9,7 +9,7 @@ use kube::{
 use nsclass_shared::{
     class::rights::RBAC_GROUP, identity::ObjectIdentity, plan::is_role_binding, runtime::sentence, text::first_few,
 };
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{cluster::has_role_bindings, files::Files};
 use crate::{
@@ -23,7 +23,6 @@ use crate::{
         object::{Topic, is_placed, reduced},
         traffic::policy::NETWORKING_GROUP,
     },
-    managers::LAST_APPLIED,
     pages,
 };
 
@@ -98,8 +97,7 @@ async fn add_kind(client: &Client, resource: &ApiResource, files: &Files, input:
     let listed = list(client, resource).await;
     for (object, manifests) in &files.plain {
         if is_placed(object) && object.group == resource.group && object.kind == resource.kind {
-            let live = listed.as_ref().ok().and_then(|objects| objects.get(object));
-            input.edit.objects.insert(object.clone(), manifests.last().map(|manifest| applied(manifest, live)));
+            input.edit.objects.insert(object.clone(), manifests.last().cloned());
             if listed.is_err() {
                 input.cluster.objects.extend(manifests.last().map(|manifest| (object.clone(), manifest.clone())));
             }
@@ -111,37 +109,13 @@ async fn add_kind(client: &Client, resource: &ApiResource, files: &Files, input:
     Ok(())
 }
 
-/// A client-side apply keeps the limits of a quota and the labels of a role that it has never set.
-fn applied(manifest: &Arc<Value>, live: Option<&Arc<Value>>) -> Arc<Value> {
-    let mut result = manifest.clone();
-    let Some(live) = live else { return result };
-    let Ok(earlier) = serde_json::from_str::<Value>(live[LAST_APPLIED].as_str().unwrap_or_default()) else {
-        return result;
-    };
-
-    for [part, map] in [["spec", "hard"], ["metadata", "labels"]] {
-        let [old, new] = [&earlier[part][map], &manifest[part][map]];
-        // A map that leaves the manifest is removed as a whole.
-        let is_merged = new.is_object() || (new.is_null() && old.is_null() && manifest[part].is_object());
-        for (key, value) in live[part][map].as_object().into_iter().flatten() {
-            if is_merged && old.get(key).is_none() && new.get(key).is_none() {
-                Arc::make_mut(&mut result)[part][map][key] = value.clone();
-            }
-        }
-    }
-    result
-}
-
 /// Each page is reduced before the next one is read, to save memory.
 async fn list(client: &Client, resource: &ApiResource) -> kube::Result<Objects> {
     let reduce = |mut live: DynamicObject| {
         let ApiResource { group, kind, .. } = resource.clone();
         let object = ObjectIdentity { group, kind, namespace: live.namespace(), name: live.name_any() };
         live.data["metadata"] = json!({ "labels": live.metadata.labels });
-        let mut content = reduced(&object, &live.data);
-        if [QUOTA, "ClusterRole"].contains(&object.kind.as_str()) {
-            Arc::make_mut(&mut content)[LAST_APPLIED] = json!(live.annotations().get(LAST_APPLIED));
-        }
+        let content = reduced(&object, &live.data);
         (object, content)
     };
 
