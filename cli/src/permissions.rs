@@ -137,13 +137,13 @@ fn is_grant(right: &Spelled) -> bool {
 
 /// The missing verbs for a resource, and the items that need them.
 #[derive(Default)]
-struct MissingVerbs<'a> {
-    verbs: Vec<&'a str>,
+pub(crate) struct MissingVerbs<'a> {
+    pub(crate) verbs: Vec<&'a str>,
     items: Vec<&'a str>,
 }
 
-/// A sentence for each resource on which the controller lacks a permission.
-pub(crate) fn describe_missing(verdict: &ClassPermissions) -> Vec<String> {
+/// The permissions that the controller lacks, by their resource.
+pub(crate) fn missing_verbs(verdict: &ClassPermissions) -> BTreeMap<String, MissingVerbs<'_>> {
     let mut missing: BTreeMap<String, MissingVerbs<'_>> = BTreeMap::new();
     for requirement in verdict.requirements.iter().filter(|requirement| !requirement.is_granted) {
         let Spelled { group, resource, namespace, name, .. } = &requirement.right;
@@ -158,9 +158,14 @@ pub(crate) fn describe_missing(verdict: &ClassPermissions) -> Vec<String> {
             }
         }
     }
+    missing
+}
+
+/// A sentence for each resource on which the controller lacks a permission.
+pub(crate) fn describe_missing(verdict: &ClassPermissions) -> Vec<String> {
     let sentence = |(resource, MissingVerbs { verbs, items })| {
         let purpose = if items.is_empty() { "spec.namespaceSelector".to_owned() } else { items.join(", ") };
         format!("the controller cannot {} {resource}, which is needed for {purpose}", verbs.join(", "))
     };
-    missing.into_iter().map(sentence).collect()
+    missing_verbs(verdict).into_iter().map(sentence).collect()
 }

@@ -73,7 +73,8 @@ a rollout also the revisions in the operator's namespace, and says what it could
 
 If a quota gets stricter or a LimitRange changes, it also lists the workloads, and judges the next pod of each. If \
 a NetworkPolicy or a label of a namespace changes, it lists all NetworkPolicies, and the DNS Service with its \
-pods. It lists roles, role bindings, quotas and LimitRanges if the change or the files have them.
+pods. It lists roles, role bindings, quotas and LimitRanges if the change or the files have them. If the \
+controller needs new rights, it asks whether the controller has them.
 
 It assumes that nobody changed the objects by hand, and that the API server accepts every change. With --check, it \
 sends the changes as dry runs. This requires the permission to write the objects, and the verb manage on \

@@ -1,5 +1,6 @@
 //! `nsclass plan --base`, as a user runs it (class.md C134).
 
+mod assumptions;
 mod guardrails;
 mod sources;
 
@@ -27,20 +28,21 @@ fn quota(pods: u8) -> String {
     format!("{{ apiVersion: v1, kind: ResourceQuota, metadata: {{ name: q }}, spec: {{ hard: {{ pods: {pods} }} }} }}")
 }
 
-#[track_caller]
-fn expect(old: &str, new: &str, flags: &str, code: i32, words: &str) {
+/// The exit code of a plan, and all that it prints.
+fn output(old: &str, new: &str, flags: &str) -> (Option<i32>, String) {
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("old.yaml"), old).unwrap();
     fs::write(directory.path().join("new.yaml"), new).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_nsclass"));
     command.args(["plan", "--base", "old.yaml", "-f", "new.yaml"]).args(flags.split_whitespace());
     let output = command.env("KUBECONFIG", "missing").current_dir(&directory).output().unwrap();
-    let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert!(
-        output.status.code() == Some(code) && said.contains(words),
-        "{}: {said}\nold:\n{old}\nnew:\n{new}",
-        output.status
-    );
+    (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+#[track_caller]
+fn expect(old: &str, new: &str, flags: &str, code: i32, words: &str) {
+    let (found_code, said) = output(old, new, flags);
+    assert!(found_code == Some(code) && said.contains(words), "{found_code:?}: {said}\nold:\n{old}\nnew:\n{new}");
 }
 
 #[test]

@@ -17,7 +17,10 @@ use super::findings::{
     workloads::{Finding, Restrictions, Workloads},
 };
 use crate::{guardrails::grant::Grant, preview::items::BlockedItem};
-use fail_on::{FailOn, Gap};
+use fail_on::{Condition, FailOn, Gap};
+
+/// A note of nearly every plan from files. Markdown leaves it out, because it would teach reviewers to skip notes.
+pub(crate) const DEFAULT_SETTINGS: &str = "the operator's default settings are assumed; for yours, pass --config";
 
 /// The result of a plan.
 #[derive(Debug, Default, Serialize)]
@@ -67,6 +70,9 @@ pub(crate) struct Report {
     /// What is left out without an effect on the exit code.
     #[serde(skip)]
     pub(crate) not_compared: Vec<Gap>,
+    /// What the checks take to be true.
+    #[serde(skip)]
+    pub(crate) conditions: Vec<Condition>,
     /// The levels, limits and permissions that are lost.
     #[serde(skip)]
     pub(crate) protection: Protection,
@@ -145,6 +151,9 @@ pub(crate) struct Verdict {
     /// What the outcome does not cover.
     #[serde(rename = "notCompared", skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_compared: Vec<String>,
+    /// What a pass depends on.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) assumptions: Vec<String>,
 }
 
 /// With the first cause.
@@ -215,6 +224,20 @@ impl Report {
             }
             self.notes.push(gap.words);
         }
+    }
+
+    /// Adds a condition. It is a note too, for plans without a verdict.
+    pub(crate) fn depend_on(&mut self, condition: Condition) {
+        if !self.notes.contains(&condition.words) {
+            self.notes.push(condition.words.clone());
+        }
+        self.conditions.push(condition);
+    }
+
+    /// The conditions on which a value of the verdict has passed.
+    pub(crate) fn conditions_of_verdict(&self) -> impl Iterator<Item = &Condition> {
+        let is_assumed = |words| self.verdict.iter().any(|verdict| verdict.assumptions.contains(words));
+        self.conditions.iter().filter(move |condition| is_assumed(&condition.words))
     }
 
     pub(crate) fn add_blocked(&mut self, items: Vec<BlockedItem>) {

@@ -5,6 +5,7 @@ pub(super) mod cluster;
 mod counts;
 pub(super) mod dry_runs;
 pub(super) mod files;
+mod new_rights;
 mod rights;
 mod shared_fields;
 mod unknown;

@@ -198,6 +198,11 @@ async fn the_plan_asks_the_same(cp: &ControlPlane, admin: &Path, file: &str) -> 
     let remedy = format!("nsclass rbac-check -f {file} | kubectl apply -f -");
     says(&plan(admin).exits_with(3).await?, &["the controller cannot", "poddisruptionbudgets.policy", &remedy])?;
 
+    // The rights are new, so the plan also asks without dry runs.
+    let plain_plan =
+        |user: &Path| Program::named("nsclass").args(["plan", "--fail-on=blocked", "-f", file]).env("KUBECONFIG", user);
+    says(&plain_plan(admin).exits_with(3).await?, &["Failed (blocked)", "poddisruptionbudgets.policy", &remedy])?;
+
     let rbac = "apiVersion: rbac.authorization.k8s.io/v1\nmetadata: { name: planner }\nkind: ClusterRole";
     cp.apply_yaml(&format!(
         "{rbac}\nrules: [{{ apiGroups: ['*'], resources: ['*'], verbs: [list] }}]\n---\n\
@@ -209,10 +214,15 @@ async fn the_plan_asks_the_same(cp: &ControlPlane, admin: &Path, file: &str) -> 
         says(&plan(&planner).exits_with(0).await?, &["the controller's rights are not checked"])
     })
     .await?;
+    says(
+        &plain_plan(&planner).exits_with(0).await?,
+        &["Passed, if the controller has the new rights: blocked", &remedy],
+    )?;
 
     let (_, roles) = check(admin, &["-f", file]).await?;
     fs::write(file, format!("---\n{class}\n{roles}"))?;
     plan(admin).exits_with(0).await?;
+    says(&plain_plan(admin).exits_with(0).await?, &["Passed: blocked"])?;
 
     fs::write(file, format!("---\n{}\n{roles}", class.replace("policy/v1", "policy.example.com/v1")))?;
     says(

@@ -48,6 +48,16 @@ impl Gap {
     }
 }
 
+/// Something that the plan takes to be true, and that a pass depends on (class.md C142).
+#[derive(Debug)]
+pub(crate) struct Condition {
+    pub(crate) checks: &'static [FailOn],
+    /// The words after "Passed, if".
+    pub(crate) clause: String,
+    /// A sentence with the details.
+    pub(crate) words: String,
+}
+
 impl FailOn {
     /// The checks that depend on the objects of a topic.
     pub(crate) fn of(topic: Topic) -> &'static [Self] {
@@ -116,9 +126,13 @@ pub(crate) fn verdict(wanted: &[FailOn], report: &Report) -> Vec<Verdict> {
     let values = FailOn::value_variants().iter().filter(|value| wanted.contains(value));
     let judge = |value: &FailOn| {
         let left_out = report.not_compared.iter().filter(|gap| gap.checks.contains(value));
+        let outcome = value.outcome(report);
+        let has_passed = matches!(outcome, Outcome::Passed);
+        let conditions = report.conditions.iter().filter(|condition| has_passed && condition.checks.contains(value));
         Some(Verdict {
             check: value.to_possible_value()?.get_name().to_owned(),
-            outcome: value.outcome(report),
+            outcome,
+            assumptions: conditions.map(|condition| condition.words.clone()).collect(),
             not_compared: left_out.map(|gap| gap.words.clone()).collect(),
         })
     };

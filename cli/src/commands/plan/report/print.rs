@@ -8,7 +8,7 @@ use std::{
 
 use nsclass_shared::text::{counted, few, first_few};
 
-use super::{Adoption, Asked, Group, Outcome, Report, Verdict, summary};
+use super::{Adoption, Asked, DEFAULT_SETTINGS, Group, Outcome, Report, Verdict, summary};
 use crate::{
     commands::plan::findings::{
         effect::{Change, EarlierRevision, Effect},
@@ -52,7 +52,7 @@ fn with_groups(report: &Report, markdown: bool, most_groups: usize, out: &Output
     let most_lines = if shows_all { usize::MAX } else { MAX_DIFF_LINES };
     let layout = Layout { markdown, text, out, most_entries, most_lines };
 
-    let mut lines = Vec::from_iter(verdict(&report.verdict, markdown, out));
+    let mut lines = Vec::from_iter(verdict(report, markdown, out));
     if let Some(files) = &report.from_files {
         lines.push(format!("This plan is from files, for {}. It has read no cluster.\n", namespaces(files.namespaces)));
     }
@@ -63,7 +63,7 @@ fn with_groups(report: &Report, markdown: bool, most_groups: usize, out: &Output
     lines.extend(layout.findings(report));
     lines.extend(layout.groups(report, most_groups));
     lines.extend(layout.blocked_items(report));
-    lines.extend(conclusion(report, text, most_entries, out));
+    lines.extend(conclusion(report, &layout));
     lines.join("\n")
 }
 
@@ -205,24 +205,28 @@ impl Layout<'_> {
     }
 }
 
-/// One line for each value of `--fail-on` that does not pass, failures first, or one line for all. `None` without that
-/// flag.
-fn verdict(verdicts: &[Verdict], markdown: bool, out: &Output) -> Option<String> {
+/// One line for each value of `--fail-on` that does not pass, failures first, or one line for all. Then what
+/// a pass depends on. `None` without that flag.
+fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
+    let verdicts = &report.verdict;
+    let text = if markdown { escape::markdown } else { escape::one_line };
     let line = |style, title: &str, words: &str| {
         if markdown {
-            format!("- **{title}**: {}\n", escape::markdown(words))
+            format!("- **{title}**: {}\n", text(words))
         } else {
-            format!("{}: {}\n", out.paint(style, title), escape::one_line(words))
+            format!("{}: {}\n", out.paint(style, title), text(words))
         }
     };
 
     let mut lines = String::new();
     let mut not_checked = String::new();
     let mut passed = Vec::new();
+    let mut gaps = Vec::new();
     for Verdict { check, outcome, .. } in verdicts {
         match outcome {
             Outcome::Failed(cause) => lines += &line(Style::Bad, &format!("Failed ({check})"), cause),
             Outcome::NotChecked(cause) => {
+                gaps.push(cause);
                 not_checked += &line(Style::Warning, &format!("Not checked ({check})"), cause);
             }
             Outcome::Passed => passed.push(check.as_str()),
@@ -231,7 +235,15 @@ fn verdict(verdicts: &[Verdict], markdown: bool, out: &Output) -> Option<String>
 
     lines += &not_checked;
     if lines.is_empty() && !passed.is_empty() {
-        lines = line(Style::Good, "Passed", &passed.join(", "));
+        let clauses = first_few(report.conditions_of_verdict().map(|condition| text(&condition.clause)), ", and if ");
+        lines = if clauses.is_empty() {
+            line(Style::Good, "Passed", &passed.join(", "))
+        } else {
+            line(Style::Warning, &format!("Passed, if {clauses}"), &passed.join(", "))
+        };
+    }
+    for condition in report.conditions_of_verdict().filter(|condition| !gaps.contains(&&condition.words)) {
+        lines += &line(Style::Warning, "Assumed", &condition.words);
     }
     for what in verdicts.iter().flat_map(|verdict| &verdict.not_compared).collect::<BTreeSet<_>>() {
         lines += &line(Style::Warning, "Not compared", what);
@@ -251,7 +263,8 @@ fn has_other_effects(report: &Report) -> bool {
 }
 
 /// The lines after the groups: removals, what was left out, notes and totals.
-fn conclusion(report: &Report, text: fn(&str) -> String, most_entries: usize, out: &Output) -> Vec<String> {
+fn conclusion(report: &Report, layout: &Layout<'_>) -> Vec<String> {
+    let Layout { markdown, text, out, most_entries, .. } = *layout;
     let mut lines = Vec::new();
     let removals =
         report.removals().into_iter().map(|(object, count)| format!("{} from {}", text(object), namespaces(count)));
@@ -281,7 +294,10 @@ fn conclusion(report: &Report, text: fn(&str) -> String, most_entries: usize, ou
         lines.push(format!("Asked the API server about {}, except for copies and deletions.{others}\n", listed(asked)));
     }
 
-    lines.extend(report.notes.iter().map(|note| format!("{}: {}\n", out.paint(Style::Warning, "Note"), text(note))));
+    let is_in_verdict = |note: &str| report.conditions_of_verdict().any(|condition| condition.words == note);
+    let is_left_out = |note: &str| is_in_verdict(note) || (markdown && note == DEFAULT_SETTINGS);
+    let notes = report.notes.iter().filter(|note| !is_left_out(note));
+    lines.extend(notes.map(|note| format!("{}: {}\n", out.paint(Style::Warning, "Note"), text(note))));
     lines.push(last_line(report));
     lines
 }

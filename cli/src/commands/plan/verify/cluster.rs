@@ -11,11 +11,11 @@ use nsclass_shared::{identity::ObjectIdentity, runtime::sentence, wanted::Catalo
 use super::{
     counts,
     dry_runs::{self, Check, Server},
-    rights,
+    new_rights, rights,
 };
 use crate::{
     commands::plan::{
-        change::{Cluster, Edit, Input},
+        change::{Cluster, Input},
         findings::{network, workloads},
         read::{Request, files::Files},
         report::{
@@ -24,6 +24,7 @@ use crate::{
             losses,
         },
     },
+    permissions::kinds::ResourceNames,
     preview::{
         classes::{Classes, class_of},
         items,
@@ -50,10 +51,12 @@ pub(crate) async fn verify(
     if let Some(check) = check {
         report.notes.extend(files.dry_run(&server.client, &report.blocked_items).await?);
         dry_runs::ask(report, check, server, &input.cluster, &input.edit, next).await;
-        check_rights(request, report, server, &input.edit, next).await;
     } else {
         report.notes.extend(dry_runs::unchecked_recreations(report));
     }
+
+    let has_checked_rights = check.is_some() && check_all_rights(request, report, server, input, next).await;
+    check_new_rights(request, report, server, input, files, has_checked_rights).await;
 
     check_pods(request, check, report, server, &input.cluster).await;
     losses::sum_up(report);
@@ -145,14 +148,23 @@ async fn check_pods(
     report.set_network(network::check(changes, client, listed, new_namespaces).await);
 }
 
-/// Asks what `nsclass rbac-check` asks, for the changed classes and those of changed namespaces.
-async fn check_rights(request: &Request<'_>, report: &mut Report, server: &Server, edit: &Edit, next: &Classes<'_>) {
+/// Asks what `nsclass rbac-check` asks, for the changed classes and those of changed namespaces. Returns whether it
+/// could ask.
+async fn check_all_rights(
+    request: &Request<'_>,
+    report: &mut Report,
+    server: &Server,
+    input: &Input,
+    next: &Classes<'_>,
+) -> bool {
+    let edit = &input.edit;
     let unchecked =
         |why: &str| format!("the controller's rights are not checked, because {why}; nsclass rbac-check checks them");
     let Some(controller) = &server.controller else {
-        return report
+        report
             .notes
             .push(unchecked("you may not create SubjectAccessReviews, or its account is not that of the chart"));
+        return false;
     };
     let with_included = |class: &str| next.catalog.included_in(class);
     let in_files: BTreeSet<String> = edit.changed.keys().map(String::as_str).flat_map(with_included).collect();
@@ -163,11 +175,54 @@ async fn check_rights(request: &Request<'_>, report: &mut Report, server: &Serve
     let specs = names.into_iter().filter_map(spec).collect();
     let missing = match controller.missing(&server.client, specs, &mut report.notes).await {
         Ok(missing) => missing,
-        Err(error) => return report.notes.push(unchecked(&format!("a request failed ({error:#})"))),
+        Err(error) => {
+            report.notes.push(unchecked(&format!("a request failed ({error:#})")));
+            return false;
+        }
     };
     let files = crate::input::flags(request.files, request.recursion);
+    let config = &input.environment.settings.config;
     let remedies =
-        missing.iter().map(|item| controller.remedy(if in_files.contains(&item.class) { &files } else { "" }));
+        missing.iter().map(|item| rights::remedy(config, if in_files.contains(&item.class) { &files } else { "" }));
     report.notes.extend(remedies.collect::<BTreeSet<_>>());
     report.add_blocked(missing);
+    true
+}
+
+/// Blocks the edit if the controller lacks a right that it newly needs. What cannot be asked goes into the verdict.
+async fn check_new_rights(
+    request: &Request<'_>,
+    report: &mut Report,
+    server: &Server,
+    input: &Input,
+    files: &Files,
+    has_checked_rights: bool,
+) {
+    let config = &input.environment.settings.config;
+    let remedy = rights::remedy(config, &crate::input::flags(request.files, request.recursion));
+    let mut classes = match new_rights::find(input, files, &ResourceNames::Cluster(server.kinds.clone())).await {
+        Ok(classes) => classes,
+        Err(error) => return report.depend_on(new_rights::unknown(&error)),
+    };
+
+    if has_checked_rights {
+        for class in &mut classes {
+            class.requirements.clear();
+        }
+    } else if !classes.is_empty()
+        && let Some(controller) = rights::Controller::find(&server.client, config, &[]).await
+    {
+        match controller.lacking(&mut classes).await {
+            Ok(lacking) if lacking.is_empty() => {}
+            Ok(lacking) => {
+                report.notes.push(remedy.clone());
+                report.add_blocked(lacking);
+            }
+            Err(error) => return report.depend_on(new_rights::unknown(&error)),
+        }
+    }
+
+    if let Some(condition) = new_rights::condition(&classes, &remedy) {
+        report.depend_on(condition);
+    }
 }

@@ -1,24 +1,26 @@
 //! Checks the result of a comparison as far as files allow (class.md C134).
 
+use futures::FutureExt;
 use nsclass_shared::{
     class::ReadClass,
     identity::{Gvk, ObjectIdentity},
     plan::is_role_binding,
 };
 
-use super::{counts, unknown};
+use super::{counts, new_rights, unknown};
 use crate::{
     commands::plan::{
         change::Input,
         findings::{network, workloads},
         read::{Request, base::Base, sides::Sides},
         report::{
-            FromFiles, Report,
+            DEFAULT_SETTINGS, FromFiles, Report,
             fail_on::{FailOn, Gap},
             losses,
         },
     },
     guardrails::object::{Topic, is_placed},
+    permissions::kinds::ResourceNames,
     preview::{classes::Classes, items, keys::SCHEMAS},
 };
 
@@ -41,8 +43,19 @@ pub(crate) fn verify(report: &mut Report, request: &Request<'_>, base: &Base, ne
     report.add_gaps(gaps_of_unplaced_bindings(report, sides));
     check_cluster_roles(report, input, sides);
     unknown::add_to(report, input, sides, next);
+    check_new_rights(report, input, sides);
     if request.operator.config.is_none() {
-        report.notes.push("the operator's default settings are assumed; for yours, pass --config".to_owned());
+        report.notes.push(DEFAULT_SETTINGS.to_owned());
+    }
+}
+
+fn check_new_rights(report: &mut Report, input: &Input, sides: &Sides) {
+    let resources = ResourceNames::File(sides.kinds.clone());
+    // Without a cluster, there is no request to wait for or to fail.
+    let classes = new_rights::find(input, &sides.new, &resources).now_or_never().and_then(Result::ok);
+    let remedy = "give them before you apply this, or add the roles that nsclass rbac-check prints to the files";
+    if let Some(condition) = new_rights::condition(&classes.unwrap_or_default(), remedy) {
+        report.depend_on(condition);
     }
 }
 

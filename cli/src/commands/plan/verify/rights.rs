@@ -18,6 +18,7 @@ use serde_json::Value;
 
 use crate::{
     permissions::{
+        ClassPermissions, describe_missing,
         holder::{Holder, account_may},
         missing_rights,
     },
@@ -30,15 +31,12 @@ pub(crate) struct Controller {
     /// What the roles in the files add.
     added: Holder,
     instance: String,
-    /// The flags that name this installation for `nsclass rbac-check`.
-    flags: String,
 }
 
 impl Controller {
     /// `None` if the user may not ask for its rights, or if its account has another name than in the chart.
     pub(super) async fn find(client: &Client, config: &Config, in_files: &[Value]) -> Option<Self> {
-        let name = format!("{}-controller", config.certificates.service.strip_suffix("-webhook")?);
-        let account = [config.operator_namespace.clone(), name];
+        let account = account(config)?;
         let [group, resource, verb] = [GROUP, "namespaceclassbindings", "manage"].map(|text| Some(text.to_owned()));
         let manage = ResourceAttributes { group, resource, verb, ..ResourceAttributes::default() };
         // The name of the account is a guess. It is taken to be right if that account may manage bindings.
@@ -46,15 +44,10 @@ impl Controller {
         if !is_controller {
             return None;
         }
-        let flags = match (config.instance.as_str(), account.join("/").as_str()) {
-            ("default", "nsclass-system/nsclass-controller") => String::new(),
-            (instance, account) => format!(" --instance {instance} --service-account {account}"),
-        };
         Some(Self {
-            added: added_rights(in_files, &config.instance, &account),
+            added: added_rights(in_files, config),
             account: Holder::Account(client.clone(), account),
             instance: config.instance.clone(),
-            flags,
         })
     }
 
@@ -66,21 +59,22 @@ impl Controller {
         notes: &mut Vec<String>,
     ) -> Result<Vec<BlockedItem>> {
         let missing = missing_rights(client, &self.instance, specs, &self.account, &self.added, notes).await?;
-        Ok(missing
-            .into_iter()
-            .map(|(class, message)| BlockedItem { class, path: "spec".to_owned(), message })
-            .collect())
+        Ok(missing.into_iter().map(|(class, message)| blocked_item(class, message)).collect())
     }
 
-    /// The command that grants them. `files` are its flags for the files with the classes.
-    pub(super) fn remedy(&self, files: &str) -> String {
-        let cluster = crate::connection::same_cluster()
-            .iter()
-            .fold(String::new(), |all, flag| all + " " + &crate::escape::shell(flag));
-        format!(
-            "to give the controller its rights, run: nsclass rbac-check{files}{}{cluster} | kubectl apply -f -{cluster}",
-            self.flags
-        )
+    /// Those of these rights that it lacks. They leave `classes`, and so do those that it has.
+    pub(super) async fn lacking(&self, classes: &mut [ClassPermissions]) -> Result<Vec<BlockedItem>> {
+        for needed in classes.iter_mut().flat_map(|class| &mut class.requirements) {
+            needed.is_granted = self.account.has(&needed.right).await?;
+        }
+
+        let mut blocked = Vec::new();
+        for class in classes {
+            blocked
+                .extend(describe_missing(class).into_iter().map(|message| blocked_item(class.class.clone(), message)));
+            class.requirements.clear();
+        }
+        Ok(blocked)
     }
 
     /// Why it may not write this role binding.
@@ -103,8 +97,35 @@ impl Controller {
     }
 }
 
+fn blocked_item(class: String, message: String) -> BlockedItem {
+    BlockedItem { class, path: "spec".to_owned(), message }
+}
+
+/// The namespace and the name that the chart gives the account of the controller.
+fn account(config: &Config) -> Option<[String; 2]> {
+    let name = format!("{}-controller", config.certificates.service.strip_suffix("-webhook")?);
+    Some([config.operator_namespace.clone(), name])
+}
+
+/// The command that grants missing rights. `files` are its flags for the files with the classes.
+pub(super) fn remedy(config: &Config, files: &str) -> String {
+    let flags = match (config.instance.as_str(), account(config).map(|account| account.join("/")).as_deref()) {
+        ("default", None | Some("nsclass-system/nsclass-controller")) => String::new(),
+        (instance, None) => format!(" --instance {instance}"),
+        (instance, Some(account)) => format!(" --instance {instance} --service-account {account}"),
+    };
+    let cluster = crate::connection::same_cluster()
+        .iter()
+        .fold(String::new(), |all, flag| all + " " + &crate::escape::shell(flag));
+    format!(
+        "to give the controller its rights, run: nsclass rbac-check{files}{flags}{cluster} | kubectl apply -f -{cluster}"
+    )
+}
+
 /// The rules that roles in the files give the controller, by their label or through a role binding in the files.
-fn added_rights(in_files: &[Value], instance: &str, [account_namespace, account]: &[String; 2]) -> Holder {
+pub(super) fn added_rights(in_files: &[Value], config: &Config) -> Holder {
+    let instance = config.instance.as_str();
+    let [account_namespace, account] = &account(config).unwrap_or_default();
     let is_controller = |subject: &Value| {
         subject["kind"] == "ServiceAccount"
             && subject["name"] == **account

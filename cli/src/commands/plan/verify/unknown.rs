@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use clap::ValueEnum;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::{conditions, get_condition},
@@ -22,7 +23,7 @@ use crate::{
         read::sides::Sides,
         report::{
             Report,
-            fail_on::{FailOn, Gap},
+            fail_on::{Condition, FailOn, Gap},
         },
     },
     guardrails::{
@@ -45,9 +46,14 @@ pub(super) fn add_to(report: &mut Report, input: &Input, sides: &Sides, next: &C
         add_gaps_of_class(report, &class, sides);
     }
 
-    let new_namespaces = first_few(input.cluster.new_namespaces(), ", ");
+    let new_namespaces = input.cluster.new_namespaces();
     if !new_namespaces.is_empty() {
-        report.notes.push(format!("not in the base, so assumed to be new and to lose nothing: {new_namespaces}"));
+        let names = first_few(&new_namespaces, ", ");
+        report.depend_on(Condition {
+            checks: &[FailOn::Removals, FailOn::Workloads, FailOn::Network, FailOn::Losses],
+            clause: format!("{names} {} new", if new_namespaces.len() == 1 { "is" } else { "are" }),
+            words: format!("not in the base, so assumed to be new and to lose nothing: {names}"),
+        });
     }
 
     if report.network.iter().any(Finding::is_cut) {
@@ -68,13 +74,26 @@ pub(super) fn add_to(report: &mut Report, input: &Input, sides: &Sides, next: &C
 
 fn add_gaps_of_class(report: &mut Report, class: &EditedClass<'_>, sides: &Sides) {
     let name = class.name;
-    report.notes.extend(class.note());
+    let unused = |what: &str, words: String| Condition {
+        checks: FailOn::value_variants(),
+        clause: format!("no namespace has {what}"),
+        words,
+    };
+    if class.spec(class.now)["namespaceSelector"] != class.spec(class.next)["namespaceSelector"] {
+        report
+            .notes
+            .push(format!("the selector of NamespaceClass {name} changes, also for namespaces that the files lack"));
+    } else if class.spec(class.now).is_null() && !class.is_used() {
+        let words = format!("no namespace of the files has the new NamespaceClass {name}");
+        report.depend_on(unused(&format!("NamespaceClass {name}"), words));
+    }
 
     if let Some(what) = class.unreached_part() {
         let gap = format!(
             "{what} is not checked, because no namespace of the files has it; add a sample Namespace to both sides"
         );
-        add_gap(report, gap, |is_kind| class.has_labels_or(is_kind));
+        add_gap(report, gap.clone(), |is_kind| class.has_labels_or(is_kind));
+        report.depend_on(unused(&what, gap));
     }
 
     if let Some(verb) = class.unseen_selection() {
@@ -164,17 +183,6 @@ struct EditedClass<'a> {
 }
 
 impl EditedClass<'_> {
-    fn note(&self) -> Option<String> {
-        let Self { name, now, next, .. } = *self;
-        if self.spec(now)["namespaceSelector"] != self.spec(next)["namespaceSelector"] {
-            return Some(format!(
-                "the selector of NamespaceClass {name} changes, also for namespaces that the files lack"
-            ));
-        }
-        let is_new = self.spec(now).is_null();
-        (is_new && !self.is_used()).then(|| format!("no namespace of the files has the new NamespaceClass {name}"))
-    }
-
     fn is_used(&self) -> bool {
         self.input.cluster.namespaces.iter().any(|namespace| self.reaches(self.next, &self.after(namespace)))
     }
