@@ -40,7 +40,7 @@ pub use canaries::Awaited;
 use messages::Messages;
 pub use unwritten::{refused_write, without_stored_revision};
 use usage::ClassUsage;
-pub use usage::other_instance;
+pub use usage::{awaits_label, other_instance};
 
 /// The classes, the namespaces and the configuration, at one time.
 #[derive(Clone, Copy)]
@@ -310,6 +310,21 @@ impl<'a> ClassPass<'a> {
         let was_halted =
             self.stored.as_ref().is_some_and(|stored| stored.revision == status.revision && stored.halt().is_some());
         if was_halted { None } else { status.halt() }
+    }
+
+    /// Whether this status begins to roll out an edit that no canary tries, although the class names canaries
+    /// (class.md C70). A return to a finished revision needs no trial.
+    pub fn skips_canaries(&self, status: &FullClassStatus) -> bool {
+        let Some(stored) = &self.stored else { return false };
+        let is_edit = stored.revision.is_some() && stored.revision != status.revision;
+        let mut finished = stored.rollout_record.iter().flat_map(|record| &record.earlier_revisions);
+
+        is_edit
+            && !finished.any(|revision| Some(*revision) == status.revision)
+            && self.latest.rollout.as_ref().is_some_and(|rollout| rollout.canary.is_some())
+            && !self.usage.namespaces.is_empty()
+            && self.canaries().next().is_none()
+            && status.halt().is_none()
     }
 
     /// Whether an undo has changed the class or one that it includes, and what it has restored was not edited since.

@@ -1,7 +1,7 @@
 //! `nsclass rollout`: shows, pauses, promotes and takes back edits of a class, like `kubectl rollout` (class.md C74).
 
 mod appliers;
-mod labelled;
+mod namespaces;
 mod pause;
 mod progress;
 mod promote;

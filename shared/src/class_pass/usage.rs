@@ -14,7 +14,7 @@ use crate::{
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
     plan::is_suspended,
     reason::Reason,
-    scope::{Snapshot, Verdict},
+    scope::{Selector, Snapshot, Verdict, WatchedNamespace},
     wanted::{ParsedClass, class_of, suspension},
 };
 
@@ -230,15 +230,17 @@ fn is_outdated(caches: Caches<'_>, class: &str, binding: &NamespaceClassBinding,
 pub(super) fn unlabelled(Caches { catalog, scope, settings }: Caches<'_>, class: &DynamicObject) -> Vec<String> {
     let compiled = catalog.parsed(class).compiled.ok();
     let Some(selector) = compiled.as_ref().and_then(|class| class.selector()) else { return Vec::new() };
-    let selected = scope.namespaces().filter(|namespace| {
-        let labels = namespace.labels();
-        namespace.metadata.deletion_timestamp.is_none()
-            && !is_suspended(namespace.annotations())
-            && !labels.contains_key(CLASS_LABEL)
-            && selector.matches(labels)
-    });
+    let selected = scope.namespaces().filter(|namespace| awaits_label(namespace, selector));
     let names = selected.map(|namespace| namespace.name_any());
     names.filter(|name| scope.verdict(name) == Verdict::InScope && !settings.is_reserved(name)).collect()
+}
+
+/// Whether a class with this selector waits for the namespace to get a class label, provided that it is managed.
+pub fn awaits_label(namespace: &WatchedNamespace, selector: &Selector) -> bool {
+    namespace.metadata.deletion_timestamp.is_none()
+        && !is_suspended(namespace.annotations())
+        && !namespace.labels().contains_key(CLASS_LABEL)
+        && selector.matches(namespace.labels())
 }
 
 /// What the selector of a class does, if it has one.

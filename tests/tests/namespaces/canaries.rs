@@ -12,8 +12,8 @@ use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually, holds_for};
 use serde_json::{Value, json};
 
-use crate::{helpers::classes::Stage, helpers::classes::class_says, helpers::classes::config_map, helpers::classes::follows, helpers::classes::items, helpers::classes::objects, helpers::classes::of_controller, helpers::classes::says};
-use super::{plan::nsclass};
+use super::plan::nsclass;
+use crate::helpers::classes::{Stage, class_says, config_map, follows, items, objects, of_controller, says};
 
 const GAUGES: &str = "
 apiVersion: apiextensions.k8s.io/v1
@@ -287,7 +287,8 @@ async fn c75_the_status_waits_for_a_namespace_that_the_class_has_not_counted() -
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c75-uncounted");
     let base = world.class("base", items(&[config_map("a", &json!({}))])).await?.name_any();
-    world.class("std", json!({ "includes": [base] })).await?;
+    let selector = json!({ "matchLabels": { "tier": "shared" } });
+    world.class("std", json!({ "includes": [base], "namespaceSelector": selector })).await?;
     let status = async |timeout| nsclass(&cp, &Identity::Admin, &["rollout", "status", &base, timeout]).await;
     ensure!(status("--timeout=3m").await?.0 == 0);
 
@@ -317,5 +318,51 @@ async fn c75_the_status_waits_for_a_namespace_that_the_class_has_not_counted() -
     };
     let ((code, said), ()) = tokio::try_join!(status("--timeout=3m"), delete_during_the_wait)?;
     ensure!(code == 0, "{said}");
-    Ok(())
+
+    world.namespace("selected").label("tier", "shared").create().await?;
+    let (code, said) = status("--timeout=1s").await?;
+    ensure!(code == 1, "{said}");
+    says(&said, &[&format!("namespace {} is not ready with the latest revision yet", world.name("selected"))])
+}
+
+#[tokio::test]
+async fn c70_an_edit_that_no_canary_tries_says_so() -> Result<()> {
+    let world = Stage::open("c70-untried").await?;
+    let spec =
+        |value: Value| json!({ "resources": [config_map("a", &json!({ "v": value }))], "rollout": rollout("1h") });
+    let failing = || spec(json!("{{ .Namespace.Labels.owner }}"));
+    let class = world.class("std", spec(json!("1"))).await?;
+    world.namespace("canary").of_class("std").label("var.nsclass.io/stage", "canary").create().await?;
+    world.namespace("prod").of_class("std").label("owner", "shop").create().await?;
+
+    let name = class.name_any();
+    let run = async |command| {
+        let (code, said) = nsclass(world.cp, &Identity::Admin, &["rollout", command, &name]).await?;
+        ensure!(code == 0, "{said}");
+        Ok(said)
+    };
+    let warnings = async || {
+        let of_class = ListParams::default().fields(&format!("reason=NoCanary,involvedObject.name={name}"));
+        anyhow::Ok(Api::<Event>::all(world.cp.admin()).list(&of_class).await?.items.len())
+    };
+    follows(&world, "canary", &class).await?;
+    let said = run("status").await?;
+    ensure!(!said.contains("no canary"), "{said}");
+
+    world.class("std", failing()).await?;
+    rolled_out(&world, "RolloutHalted", "").await?;
+    world.delete_namespace("canary").await?;
+    rolled_out(&world, "RolloutHalted", "is now deleted").await?;
+    says(&run("resume").await?, &["no canary is left"])?;
+    says(&run("status").await?, &[&format!("no canary tries the edits of NamespaceClass {name}")])?;
+
+    run("undo").await?;
+    run("status").await?;
+    let edited = world.class("std", spec(json!("2"))).await?;
+    follows(&world, "prod", &edited).await?;
+    eventually("only the last edit has a warning", async || {
+        ensure!(warnings().await? == 1);
+        Ok(())
+    })
+    .await
 }

@@ -7,10 +7,13 @@ use kube::{
     Api, Client, ResourceExt,
     api::{DynamicObject, Patch, PatchParams},
 };
-use nsclass_shared::{names::UNDO_ANNOTATION, rollout::undo::UndoMark, wanted::Catalog};
+use nsclass_shared::{api::ClassStatus, names::UNDO_ANNOTATION, rollout::undo::UndoMark, wanted::Catalog};
 use serde_json::{Value, json};
 
-use super::appliers::{Applied, PAUSED};
+use super::{
+    appliers::{Applied, PAUSED},
+    namespaces::ClassNamespaces,
+};
 use crate::{
     classes::{classes, including},
     cluster::with_managers,
@@ -53,6 +56,7 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
             }
             lifted => {
                 until_written_again(&api, &lifted.with_context(title)?).await;
+                warn_if_no_canary_is_left(client, &class, out).await;
                 "namespaces that still fail halt the rollout again"
             }
         };
@@ -71,6 +75,19 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
         out.line(format!("Its rollout still takes no step until you run nsclass resume {part}"))?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Lifting a halt also ends the wait for canaries that are gone. A user who may not list namespaces can still resume.
+async fn warn_if_no_canary_is_left(client: &Client, class: &DynamicObject, out: &Output) {
+    let is_at_first_step = ClassStatus::of(class).and_then(|status| status.rollout).is_some_and(|it| it.step == 0);
+    let classes = including::RelatedClasses::from_iter([class.clone()]);
+    if is_at_first_step
+        && let Ok(namespaces) = ClassNamespaces::list(client, &classes, &class.name_any()).await
+        && namespaces.without_canary(&classes).next().is_some()
+    {
+        let text = "no canary is left, so the other namespaces now get the edit without a trial";
+        out.complain(Style::Warning, "warning", text);
+    }
 }
 
 /// Also keeps the mark of an undo in effect. Whoever may pause a class has the rights for that.

@@ -17,7 +17,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    labelled::LabelledNamespaces,
+    namespaces::ClassNamespaces,
     progress::{self, Progress},
     revision::{RevisionName, title},
 };
@@ -74,7 +74,13 @@ pub(super) async fn run(
     let start = Instant::now();
     let mut printed = Printed::default();
     let mut classes = RelatedClasses::list(client, name, out).await?;
-    let labelled = or_warn(LabelledNamespaces::list(client, &classes, name).await, out);
+    let namespaces = or_warn(ClassNamespaces::list(client, &classes, name).await, out);
+    for class in namespaces.without_canary(&classes) {
+        let text = format!(
+            "no canary tries the edits of NamespaceClass {class}, because none of its namespaces matches spec.rollout.canary"
+        );
+        out.complain(Style::Warning, "warning", &text);
+    }
 
     loop {
         let own = Standing::of(&classes, name).with_context(|| format!("NamespaceClass {name} was deleted"))?;
@@ -89,7 +95,7 @@ pub(super) async fn run(
         let leader_absence = leader::absence(client, installation).await;
         let mut report = Report::new(own, &classes, leader_absence);
         if report.worst().progress == Progress::Complete {
-            let behind = or_warn(labelled.first_behind(client, &classes, installation).await, out);
+            let behind = or_warn(namespaces.first_behind(client, &classes, installation).await, out);
             if let Some(namespace) = behind {
                 report.own.wait_because(format!("namespace {namespace} is not ready with the latest revision yet"));
             }

@@ -1,7 +1,7 @@
-//! The proof that `nsclass rollout status` needs besides the status of a class (class.md C75).
+//! What `nsclass rollout` reads from the namespaces, because the status of a class lacks it (class.md C70, C75).
 //!
 //! The controller counts the namespaces of a class every five seconds, so a class can be ready although it has not
-//! counted a namespace that was just labelled.
+//! counted a namespace that was just labelled, or that its selector has just begun to match.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,11 +10,11 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision},
-    class_pass::status::NamespaceSummary,
+    class_pass::{awaits_label, status::NamespaceSummary},
     config::Settings,
     names::CLASS_LABEL,
     runtime::GetIfExists,
-    scope::{Verdict, WatchedNamespace},
+    scope::{Selector, Verdict, WatchedNamespace},
     wanted::{Catalog, class_of},
 };
 
@@ -24,23 +24,49 @@ use crate::{
     pages,
 };
 
-/// The namespaces that had a class when the command began, by class.
+/// The namespaces that had a class, or waited for its label, when the command began. By class.
 #[derive(Default)]
-pub(super) struct LabelledNamespaces(BTreeMap<String, Vec<WatchedNamespace>>);
+pub(super) struct ClassNamespaces(BTreeMap<String, Vec<WatchedNamespace>>);
 
-impl LabelledNamespaces {
+impl ClassNamespaces {
     /// Lists the namespaces of a class, and of the classes that include it.
     pub(super) async fn list(client: &Client, classes: &RelatedClasses, name: &str) -> Result<Self> {
         let names: Vec<&str> = classes.including(name).chain([name]).collect();
-        let selector = format!("{CLASS_LABEL} in ({})", names.join(","));
         let api = Api::<Namespace>::all(client.clone());
+        let list =
+            async |labels: String| pages::served(async |page| api.list_metadata(&page.labels(&labels)).await).await;
+        let mut found = Self::default();
 
-        let mut labelled = Self::default();
-        for namespace in pages::served(async |page| api.list_metadata(&page.labels(&selector)).await).await? {
-            let class = class_of(&namespace).unwrap_or_default().to_owned();
-            labelled.0.entry(class).or_default().push(namespace);
+        // These come first, so that a namespace that gets its label meanwhile is in one of the lists.
+        let selectors: Vec<_> = names.iter().filter_map(|class| Some((*class, selector_of(classes, class)?))).collect();
+        if !selectors.is_empty() {
+            for namespace in list(format!("!{CLASS_LABEL}")).await? {
+                for (class, _) in selectors.iter().filter(|(_, selector)| awaits_label(&namespace, selector)) {
+                    found.add(class, namespace.clone());
+                }
+            }
         }
-        Ok(labelled)
+
+        for namespace in list(format!("{CLASS_LABEL} in ({})", names.join(","))).await? {
+            let class = class_of(&namespace).unwrap_or_default().to_owned();
+            found.add(&class, namespace);
+        }
+        Ok(found)
+    }
+
+    fn add(&mut self, class: &str, namespace: WatchedNamespace) {
+        self.0.entry(class.to_owned()).or_default().push(namespace);
+    }
+
+    /// The classes that name canaries, and have namespaces, but no canary.
+    pub(super) fn without_canary<'a>(&'a self, classes: &'a RelatedClasses) -> impl Iterator<Item = &'a str> {
+        let lacks_canary = |class: &str, namespaces: &[WatchedNamespace]| {
+            let compiled = classes.get(class).and_then(|class| classes.parsed(&class).compiled.ok());
+            let Some(canary) = compiled.as_ref().and_then(|class| class.canary()) else { return false };
+            let mut lasting = namespaces.iter().filter(|namespace| namespace.metadata.deletion_timestamp.is_none());
+            lasting.clone().next().is_some() && !lasting.any(|namespace| canary.matches(namespace.labels()))
+        };
+        self.0.iter().filter(move |(class, namespaces)| lacks_canary(class, namespaces)).map(|(class, _)| &**class)
     }
 
     /// The first namespace that still needs a ready binding with the latest revision of its class.
@@ -60,8 +86,10 @@ impl LabelledNamespaces {
             let Some(object) = classes.get(class) else { continue };
             let revision = ClassStatus::of(&object).and_then(|status| status.revision);
             let ready_uids = ready_namespaces(client, class, revision).await?;
+            let selector = selector_of(classes, class);
             let is_behind = |namespace: &WatchedNamespace| {
-                is_counted(namespace, class, &settings) && !ready_uids.contains(&namespace.uid().unwrap_or_default())
+                is_counted(namespace, class, selector.as_ref(), &settings)
+                    && !ready_uids.contains(&namespace.uid().unwrap_or_default())
             };
 
             for name in namespaces.iter().filter(|namespace| is_behind(namespace)).map(ResourceExt::name_any) {
@@ -73,6 +101,10 @@ impl LabelledNamespaces {
         }
         Ok(None)
     }
+}
+
+fn selector_of(classes: &RelatedClasses, class: &str) -> Option<Selector> {
+    classes.parsed(&*classes.get(class)?).compiled.ok()?.selector().cloned()
 }
 
 /// With a guessed scope, the command could wait for a namespace that the controller never manages.
@@ -98,9 +130,9 @@ async fn ready_namespaces(client: &Client, class: &str, revision: Option<Revisio
 }
 
 /// Whether the controller counts this namespace for the class.
-fn is_counted(namespace: &WatchedNamespace, class: &str, settings: &Settings) -> bool {
+fn is_counted(namespace: &WatchedNamespace, class: &str, selector: Option<&Selector>, settings: &Settings) -> bool {
     let name = namespace.name_any();
-    class_of(namespace) == Some(class)
+    (class_of(namespace) == Some(class) || selector.is_some_and(|selector| awaits_label(namespace, selector)))
         && namespace.metadata.deletion_timestamp.is_none()
         && !settings.is_reserved(&name)
         && settings.scope.judge(&name, namespace.labels()) == Verdict::InScope
@@ -125,7 +157,7 @@ mod tests {
         ] {
             let metadata = json!({ "name": name, "labels": { CLASS_LABEL: class }, "deletionTimestamp": deleted_at });
             let namespace = serde_json::from_value(json!({ "metadata": metadata })).unwrap();
-            assert_eq!(is_counted(&namespace, "std", &settings), expected, "{metadata}");
+            assert_eq!(is_counted(&namespace, "std", None, &settings), expected, "{metadata}");
         }
     }
 }
