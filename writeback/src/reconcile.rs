@@ -11,6 +11,7 @@ mod remotes;
 mod statuses;
 mod suspended;
 mod target;
+mod unused;
 mod view;
 mod watched;
 
@@ -23,7 +24,10 @@ use std::{
 use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
 
-use self::{assignments::Assignments, parts::WriteBack, readers::Readers, remotes::Remotes, statuses::Statuses};
+use self::{
+    assignments::Assignments, parts::WriteBack, readers::Readers, remotes::Remotes, statuses::Statuses,
+    unused::UnusedTargets,
+};
 use crate::{
     branch::{Worker, worker::Assigned},
     change::TargetKey,
@@ -44,6 +48,7 @@ struct Reconciler {
     assignments: Assignments,
     streams: Streams,
     statuses: Statuses,
+    unused_targets: UnusedTargets,
     /// How many resyncs of each target were requested.
     rounds: HashMap<TargetKey, u64>,
     /// The UIDs of the targets that can have an agreed state, once the states of all others are deleted.
@@ -86,6 +91,7 @@ pub async fn run(parts: Arc<WriteBack>, shutdown: CancellationToken) -> anyhow::
             has_initial_events,
         ),
         statuses: Statuses::default(),
+        unused_targets: UnusedTargets::default(),
         rounds: HashMap::new(),
         target_uids: None,
         tasks: JoinSet::new(),

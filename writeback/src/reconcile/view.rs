@@ -3,6 +3,7 @@
 use std::{
     collections::{BTreeMap, HashMap},
     sync::Arc,
+    time::Instant,
 };
 
 use futures::{StreamExt, stream};
@@ -20,11 +21,13 @@ use super::{
     statuses::{Draft, Due},
     suspended::Suspended,
     target::{assigned, key_of},
+    unused,
 };
 use crate::{
     change::{Basis, ObjectKey, RepositoryKey, TargetKey},
     report::State,
     spec::{
+        WritebackReason,
         status::{self, Progress, TargetFacts},
         world::{Evaluation, KindState, Name, RuleId, StreamId, World, evaluate},
     },
@@ -90,6 +93,7 @@ impl Reconciler {
         self.update_watches(&snapshot, &evaluation);
         self.write_statuses(&snapshot, &scope, &evaluation).await;
         self.publish_notices(&snapshot, &scope);
+        self.warn_of_unused_targets(&snapshot, &evaluation);
         self.delete_unused_states(&snapshot.targets).await;
     }
 
@@ -188,6 +192,19 @@ impl Reconciler {
                     tracing::warn!(kind, name, %error, "could not write a status; retrying");
                 }
             }
+        }
+    }
+
+    fn warn_of_unused_targets(&mut self, snapshot: &Snapshot, evaluation: &Evaluation) {
+        let unused = snapshot.targets.iter().filter(|target| {
+            let name = Name { namespace: target.namespace().unwrap_or_default(), name: target.name_any() };
+            evaluation.targets.get(&name).is_some_and(|judged| judged.faults.is_empty() && judged.bound.is_empty())
+        });
+        let unused = unused.map(|target| kube::Resource::object_ref(&**target, &())).collect();
+
+        let publish_event = &self.parts.process.publish_event;
+        for about in self.unused_targets.due(unused, Instant::now()) {
+            publish_event(about, WritebackReason::NoRules.as_str(), true, unused::MESSAGE.to_owned());
         }
     }
 

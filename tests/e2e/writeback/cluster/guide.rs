@@ -13,10 +13,13 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use crate::{helpers::writeback::LABEL, helpers::writeback::Stage};
-use crate::{helpers::markdown::blocks};
+use crate::helpers::{
+    markdown::blocks,
+    writeback::{LABEL, Stage},
+};
 
 const PAGE: &str = include_str!("../../../../docs/writeback.md");
+const BRANCHES_PAGE: &str = include_str!("../../../../docs/writeback-branches.md");
 /// What the page expects to exist. The chart has such a role for write-back.
 const GIVEN: &str = r#"
 apiVersion: rbac.authorization.k8s.io/v1
@@ -95,6 +98,26 @@ async fn the_page_about_write_back_works_as_printed() -> Result<()> {
     .await?;
     stage.file_says("apps/pay/pay/apps/deployments/web.yaml", "image: web").await?;
     stage.file_says("apps/pay/kustomization.yaml", "configmaps/web.yaml").await.map(drop)
+}
+
+#[test]
+fn every_target_that_the_guide_prints_keeps_documents() -> Result<()> {
+    let yaml = [PAGE, BRANCHES_PAGE].map(|page| blocks(page, "yaml").join("\n---\n")).join("\n---\n");
+    let printed: Vec<Value> = serde_saphyr::from_multiple(&yaml)?;
+
+    let targets = printed.iter().filter(|object| object["kind"] == "GitTarget");
+    assert_eq!(targets.map(|target| &target["spec"]["prune"]).collect::<Vec<_>>(), ["Never"; 3]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_target_that_no_rule_uses_gets_a_warning() -> Result<()> {
+    let stage = Stage::open("f20-unused").await?;
+    let _operator = stage.operator().await?;
+    stage.wire().await?;
+    stage.target("pay", "unused", json!({})).await?;
+
+    stage.has_event("NoRules", "for a minute").await
 }
 
 /// Creates the namespace `pay` with its objects, and registers the webhook for it.

@@ -8,7 +8,7 @@ use nsclass_shared::api::{GitTarget, WatchRule};
 use nsclass_testkit::{eventually, holds_for};
 use serde_json::json;
 
-use crate::{helpers::writeback::SETTINGS, helpers::writeback::Stage};
+use crate::helpers::writeback::{SETTINGS, Stage};
 
 #[tokio::test]
 async fn f51_a_live_change_is_committed_and_keeps_comments() -> Result<()> {
@@ -130,7 +130,7 @@ async fn f50_watched_deletions_of_most_objects_are_a_conflict_until_the_objects_
 }
 
 #[tokio::test]
-async fn f50_with_prune_never_the_log_says_that_a_document_stays() -> Result<()> {
+async fn f50_with_prune_never_the_log_and_an_event_say_that_a_document_stays() -> Result<()> {
     let stage = Stage::open("f50-never").await?;
     stage.wire().await?;
     let never = json!({ "spec": { "prune": "Never" } });
@@ -145,6 +145,7 @@ async fn f50_with_prune_never_the_log_says_that_a_document_stays() -> Result<()>
         Ok(())
     })
     .await?;
+    stage.has_event("DocumentKept", "/one").await?;
     ensure!(stage.origin.files()?["apps/settings.yaml"] == SETTINGS);
     Ok(())
 }

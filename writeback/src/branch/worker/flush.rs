@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use jiff::Timestamp;
 use nsclass_manifests::folder::Folder;
-use nsclass_shared::text::few;
+use nsclass_shared::text::{few, first_few};
 use tokio::time::Instant;
 
 use super::{
@@ -260,8 +260,16 @@ impl Worker {
             tracing::info!(git_target = %key, commit, author = %batch.author, objects = prepared.written.len(), "pushed");
             entry.last_push = Some((commit.to_owned(), Timestamp::now()));
         }
-        for object in prepared.not_pruned {
+        for object in &prepared.not_pruned {
             tracing::info!(git_target = %key, %object, "the object was deleted; its document stays, because the target has prune: Never");
+        }
+        if !prepared.not_pruned.is_empty() {
+            let message = format!(
+                "with prune: Never, Git keeps the document of a deleted object, so the next apply creates it again; \
+                 to prevent that, delete it in Git: {}",
+                first_few(&prepared.not_pruned, ", ")
+            );
+            reports.notice(key, Notice { is_warning: true, reason: "DocumentKept", message });
         }
 
         for message in prepared.undone {
