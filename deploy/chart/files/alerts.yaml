@@ -49,8 +49,10 @@ groups:
         exempt the controller's ServiceAccount from it. The controller tries again within a minute.
       runbook_section: docs/reference/alerts.md#nsclasswritesfailing
   - alert: NsclassWebhookDown
+    # In a crash loop, a replica is unready and not scraped, in turns. The range bridges the longest back-off.
     expr: |
-      max by (namespace, app_kubernetes_io_instance) (nsclass_admission_ready) == 0
+      min by (namespace, app_kubernetes_io_instance) (min_over_time(nsclass_admission_ready[10m])) == 0
+      unless on (namespace, app_kubernetes_io_instance) nsclass_admission_ready == 1
       or absent(nsclass_admission_in_flight)
     for: 5m
     labels:

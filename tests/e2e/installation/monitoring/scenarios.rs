@@ -158,6 +158,15 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
         at: &[("14m", false), ("16m", true), ("40m", false)],
     },
     Scenario {
+        alert: "NsclassWebhookDown",
+        about: "from minute 10 to minute 27, the replicas are unready and not scraped, in turns",
+        wrong: &[
+            Is("nsclass_admission_ready", r#"pod="webhook-a""#, "1x9 0 stale _ 0 stale _x3 0 stale _x4 0 stale 1x1470"),
+            Is("nsclass_admission_ready", r#"pod="webhook-b""#, "0x9 0 stale _ 0 stale _x3 0 stale _x4 0 stale 0x1470"),
+        ],
+        at: &[("14m", false), ("16m", true), ("19m", true), ("23m", true), ("27m", false)],
+    },
+    Scenario {
         alert: "NsclassCertificateRefused",
         about: "one replica is refused from minute 10, and answers its first review in minute 15",
         wrong: &[
