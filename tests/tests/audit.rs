@@ -72,7 +72,10 @@ async fn c143_c147_an_auditor_sees_the_table_of_the_readme_and_the_other_views_a
     std::fs::write(&file, INTENDED_GAPS)?;
     let accept = format!("--fail-on ingress --accept {}", file.path().display());
     let marked = ["checkout team ready open*", "ingress fails in scratch", "line 2 accepts nothing"];
-    says(&audit(&accept, 3).await?, &marked)?;
+    let said = audit(&accept, 3).await?;
+    says(&said, &marked)?;
+    let (_, failing_rows) = said.split_once("these rows do not pass:").context("no failing rows")?;
+    ensure!(failing_rows.contains("scratch - no-class open") && !failing_rows.contains("checkout"), "{said}");
     ensure!(!audit(&format!("checkout {accept}"), 0).await?.contains("accepts nothing"));
 
     // An old copy of the configuration, whose name comes first, must not take a namespace out of the scope.

@@ -23,6 +23,9 @@ use crate::{
 };
 use layout::TextRow;
 
+/// How many failing rows the command repeats at its end.
+const REPEATED_ROWS: usize = 20;
+
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
@@ -106,7 +109,22 @@ pub(crate) fn run(command: &Audit, out: &mut Output) -> Result<ExitCode> {
     for cause in causes {
         out.complain(Style::Bad, "error", &format!("{cause} (--fail-on)"));
     }
+    repeat_failing_rows(&table, &command.fail_on, out);
     Ok(ExitCode::from(code))
+}
+
+/// They go to standard error, so that standard output has each namespace once.
+fn repeat_failing_rows(table: &Table, checks: &[Check], out: &Output) {
+    let failing = table.failing_rows(checks);
+    if failing.is_empty() {
+        return;
+    }
+
+    let mut lines = table_lines(table, failing.iter().copied().take(REPEATED_ROWS), |text, _| text.to_owned());
+    if failing.len() > REPEATED_ROWS {
+        lines.push(format!("and {} more", failing.len() - REPEATED_ROWS));
+    }
+    out.complain(Style::Bad, "error", &format!("these rows do not pass:\n{}", lines.join("\n")));
 }
 
 fn read_intended_gaps(path: &Path) -> Result<IntendedGaps> {
@@ -114,19 +132,7 @@ fn read_intended_gaps(path: &Path) -> Result<IntendedGaps> {
 }
 
 fn print(table: &Table, out: &mut Output) -> Result<()> {
-    // Scripts always get the same columns, and one line for each namespace.
-    let terminal_width = terminal_size_of(io::stdout()).map(|(Width(width), _)| usize::from(width));
-    let mut columns: Vec<(Check, &str)> = Check::ALL.into_iter().zip(Table::titles().skip(1)).collect();
-    if terminal_width.is_some() && table.lacks_operator {
-        columns.retain(|(check, _)| !matches!(check, Check::NoClass | Check::NotReady));
-    }
-
-    let mut titles = vec![("NAMESPACE".to_owned(), None)];
-    titles.extend(columns.iter().map(|(_, title)| (title.to_uppercase(), None)));
-    let mut rows = vec![TextRow { cells: titles, notes: "NOTES".to_owned() }];
-    rows.extend(table.rows.iter().map(|row| text_row(row, &columns)));
-
-    let lines = layout::lines(&rows, terminal_width.unwrap_or(usize::MAX), |text, grade| match grade {
+    let lines = table_lines(table, &table.rows, |text, grade| match grade {
         Some(Grade::Gap) => out.paint(Style::Bad, text),
         Some(Grade::Uncertain) => out.paint(Style::Warning, text),
         Some(Grade::Pass | Grade::Accepted) | None => text.to_owned(),
@@ -140,6 +146,26 @@ fn print(table: &Table, out: &mut Output) -> Result<()> {
         out.line(format!("{}: {}", out.paint(Style::Warning, "Note"), one_line(note)))?;
     }
     Ok(())
+}
+
+/// These rows of the table, below its titles.
+fn table_lines<'t>(
+    table: &Table,
+    rows: impl IntoIterator<Item = &'t Row>,
+    paint: impl Fn(&str, Option<Grade>) -> String,
+) -> Vec<String> {
+    // Scripts always get the same columns, and one line for each namespace.
+    let terminal_width = terminal_size_of(io::stdout()).map(|(Width(width), _)| usize::from(width));
+    let mut columns: Vec<(Check, &str)> = Check::ALL.into_iter().zip(Table::titles().skip(1)).collect();
+    if terminal_width.is_some() && table.lacks_operator {
+        columns.retain(|(check, _)| !matches!(check, Check::NoClass | Check::NotReady));
+    }
+
+    let mut titles = vec![("NAMESPACE".to_owned(), None)];
+    titles.extend(columns.iter().map(|(_, title)| (title.to_uppercase(), None)));
+    let mut text_rows = vec![TextRow { cells: titles, notes: "NOTES".to_owned() }];
+    text_rows.extend(rows.into_iter().map(|row| text_row(row, &columns)));
+    layout::lines(&text_rows, terminal_width.unwrap_or(usize::MAX), paint)
 }
 
 fn text_row(row: &Row, columns: &[(Check, &str)]) -> TextRow {

@@ -47,11 +47,14 @@ struct WorstVerdict {
 impl IntendedGaps {
     pub(crate) fn parse(text: &str) -> Result<Self> {
         refuse_tags(text)?;
-        let written: Option<Vec<Spanned<WrittenEntry>>> = serde_saphyr::from_str(text).map_err(|error| {
-            // The first line has the error and its position. The other lines are an excerpt of the file.
-            let message = error.render_with_formatter(&UserMessageFormatter);
-            anyhow!("{}", message.lines().next().unwrap_or_default().trim_start_matches("error: "))
-        })?;
+        // Many entries can share one anchor.
+        let options = serde_saphyr::options! { budget: serde_saphyr::budget! { enforce_alias_anchor_ratio: false } };
+        let written: Option<Vec<Spanned<WrittenEntry>>> =
+            serde_saphyr::from_str_with_options(text, options).map_err(|error| {
+                // The first line has the error and its position. The other lines are an excerpt of the file.
+                let message = error.render_with_formatter(&UserMessageFormatter);
+                anyhow!("{}", message.lines().next().unwrap_or_default().trim_start_matches("error: "))
+            })?;
 
         let mut entries = Vec::new();
         for entry in written.unwrap_or_default() {
@@ -151,7 +154,7 @@ fn name_pattern(text: &str) -> Result<WildMatch> {
 
 impl WorstVerdict {
     fn parse(check: Check, value: &Value) -> Result<Self> {
-        use Severity::{Absent, Partial, Sound};
+        use Severity::{Absent, Partial, Slight, Sound};
         let verdicts: &[(&str, Severity)] = match check {
             Check::NoClass => &[("false", Sound), ("true", Absent)],
             Check::NotReady => bail!("this cannot be accepted; repair the namespace, or take it out of its class"),
@@ -163,7 +166,7 @@ impl WorstVerdict {
                 ("exposed?", Partial),
                 ("open?", Absent),
             ],
-            Check::Quota => &[("only others", Partial), ("none", Absent)],
+            Check::Quota => &[("only pods", Partial), ("only others", Slight), ("none", Absent)],
             Check::PodSecurity => &[("baseline", Sound), ("unset", Partial), ("privileged", Absent)],
         };
 

@@ -253,6 +253,14 @@ impl Table {
         (code, causes)
     }
 
+    /// The rows that [`Self::judge`] complains about. Those with a gap come first.
+    pub(crate) fn failing_rows(&self, checks: &[Check]) -> Vec<&Row> {
+        let has = |row: &Row, grade| checks.iter().any(|check| row.grade(*check) == Some(grade));
+        let with_gap = self.rows.iter().filter(|row| has(row, Grade::Gap));
+        let uncertain = self.rows.iter().filter(|row| has(row, Grade::Uncertain) && !has(row, Grade::Gap));
+        with_gap.chain(uncertain).collect()
+    }
+
     fn names(&self, check: Check, grade: Grade) -> Vec<&str> {
         self.rows.iter().filter(|row| row.grade(check) == Some(grade)).map(|row| row.name.as_str()).collect()
     }

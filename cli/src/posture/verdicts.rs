@@ -113,6 +113,8 @@ impl Grade {
 pub(super) enum Severity {
     Sound,
     Partial,
+    /// A quota that limits neither CPU, memory nor pods.
+    Slight,
     Absent,
 }
 
@@ -383,7 +385,8 @@ fn quotas(objects: &[Object]) -> Result<Quotas> {
     let cell = if limits.is_empty() {
         Cell::new("none", Severity::Absent)
     } else if of_compute.is_empty() {
-        Cell::new(&format!("only {}", few(others, SHOWN_LIMITS, ", ")), Severity::Partial)
+        let severity = if of_pods.is_empty() { Severity::Slight } else { Severity::Partial };
+        Cell::new(&format!("only {}", few(others, SHOWN_LIMITS, ", ")), severity)
     } else {
         Cell::new(&few(of_compute.iter().map(in_words).chain(others), SHOWN_LIMITS, ", "), Severity::Sound)
     };

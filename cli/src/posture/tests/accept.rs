@@ -27,9 +27,11 @@ fn c146_an_accepted_verdict_is_the_worst_that_passes() {
         let with_policy = |spec| code(accept, |scene| scene.objects.policies = listed(&[DENY, spec]));
         assert_eq!([WEB, "ingress: [{}]"].map(with_policy), codes, "{accept}");
     }
-    for (accept, codes) in [("quota: only others", [0, 3]), ("quota: none", [0, 0])] {
+    for (accept, codes) in
+        [("quota: only pods", [0, 3, 3]), ("quota: only others", [0, 0, 3]), ("quota: none", [0, 0, 0])]
+    {
         let with_quota = |spec| code(accept, |scene| scene.objects.quotas = listed(&[spec]));
-        assert_eq!(["hard: {pods: 5}", ""].map(with_quota), codes, "{accept}");
+        assert_eq!(["hard: {pods: 5}", "hard: {secrets: 5}", ""].map(with_quota), codes, "{accept}");
     }
     for (accept, codes) in [("pod-security: unset", [0, 3]), ("pod-security: privileged", [0, 0])] {
         let with_label = |key: &str| {
@@ -59,6 +61,16 @@ fn c146_a_question_mark_accepts_doubt_but_nothing_accepts_a_failed_list() {
     assert_eq!(worse, 2);
     assert_eq!(code("ingress: open?, egress: open?", |scene| scene.objects.policies = Listed::default()), 2);
     assert_eq!(code("quota: none", |scene| scene.objects.quotas = Listed::default()), 2);
+}
+
+#[test]
+fn c146_many_entries_can_share_an_anchor() {
+    let first = "- {namespaces: [lab], accept: &gaps {quota: none}, reason: Own nodes.}\n";
+    let file = first.to_owned() + &"- {namespaces: [shop], accept: *gaps, reason: The same.}\n".repeat(200);
+    let mut table = Scene::table(|scene| scene.objects.quotas = listed(&[]));
+
+    IntendedGaps::parse(&file).unwrap().mark(&mut table);
+    assert_eq!(table.judge(&Check::ALL).0, 0);
 }
 
 #[test]
