@@ -3,9 +3,9 @@
 //! These functions take a client, so that the demo can use them on a cluster that it did not start.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     path::Path,
-    sync::Mutex,
+    sync::{LazyLock, Mutex},
 };
 
 use anyhow::{Context, Result, bail, ensure};
@@ -16,7 +16,7 @@ use kube::{
     Api, Client, ResourceExt,
     api::{ApiResource, DynamicObject, GroupVersionKind, ListParams, ObjectMeta, Patch, PatchParams, PostParams},
     core::Status,
-    discovery::{Scope, pinned_kind},
+    discovery::{ApiCapabilities, Scope, pinned_kind},
 };
 use nsclass_shared::mutex::lock;
 use serde_json::{Value, json};
@@ -28,6 +28,9 @@ pub const TEST_ADMIN: &str = "test-admin";
 
 /// What the classes in `deploy/examples/platforms` need of other products.
 pub const STAND_INS: &str = include_str!("../stand-ins.yaml");
+
+const BUILT_IN_GROUPS: [&str; 5] =
+    ["", "apps", "admissionregistration.k8s.io", "networking.k8s.io", "rbac.authorization.k8s.io"];
 
 /// The CRDs that [`ControlPlane::install_crds`] has applied, each with its resource version after that.
 pub(crate) type InstalledCrds = Mutex<BTreeMap<String, (CustomResourceDefinition, String)>>;
@@ -205,7 +208,7 @@ async fn apply(client: &Client, object: &DynamicObject, params: &PatchParams) ->
     let types = object.types.as_ref().context("no apiVersion and kind")?;
     let name = object.metadata.name.as_deref().with_context(|| format!("{}: no metadata.name", types.kind))?;
     let gvk = GroupVersionKind::try_from(types)?;
-    let (resource, capabilities) = pinned_kind(client, &gvk)
+    let (resource, capabilities) = discovered(client, &gvk)
         .await
         .with_context(|| format!("{} {} is not served", types.api_version, types.kind))?;
     let api: Api<DynamicObject> = match capabilities.scope {
@@ -216,6 +219,21 @@ async fn apply(client: &Client, object: &DynamicObject, params: &PatchParams) ->
         }
     };
     api.patch(name, params, &Patch::Apply(object)).await.with_context(|| format!("{} {name} was refused", types.kind))
+}
+
+/// Asks discovery only once for a kind that every API server has.
+async fn discovered(client: &Client, gvk: &GroupVersionKind) -> kube::Result<(ApiResource, ApiCapabilities)> {
+    static KNOWN: LazyLock<Mutex<HashMap<GroupVersionKind, (ApiResource, ApiCapabilities)>>> =
+        LazyLock::new(Mutex::default);
+    if let Some(known) = lock(&KNOWN).get(gvk) {
+        return Ok(known.clone());
+    }
+
+    let found = pinned_kind(client, gvk).await?;
+    if gvk.version == "v1" && BUILT_IN_GROUPS.contains(&gvk.group.as_str()) {
+        lock(&KNOWN).insert(gvk.clone(), found.clone());
+    }
+    Ok(found)
 }
 
 /// Repeats `action` until the rule called `rule` denies it, and returns the denial: a new policy takes a moment to take effect.

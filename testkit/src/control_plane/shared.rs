@@ -9,6 +9,7 @@ use std::{
     collections::BTreeMap,
     sync::{
         Arc, Mutex, Weak,
+        atomic::{AtomicUsize, Ordering},
         mpsc::{Sender, channel},
     },
     thread,
@@ -28,6 +29,9 @@ const LINGER: Duration = Duration::from_secs(45);
 /// How long it waits if other tests need its slot.
 const SHORT_LINGER: Duration = Duration::from_secs(3);
 
+/// After so many tests, a suite goes on with an empty control plane. Their namespaces stay, and make each request slower.
+const MAX_TESTS: usize = 60;
+
 /// A value that the first caller makes, or the error of that attempt.
 type Once<T> = OnceCell<Result<T, String>>;
 
@@ -37,8 +41,15 @@ pub(super) type Fixtures = Mutex<BTreeMap<&'static str, Arc<Once<Fixture>>>>;
 /// A result of [`ControlPlane::once`], and the programs that run for it.
 type Fixture = (Arc<dyn Any + Send + Sync>, Vec<Watched>);
 
-/// The control plane of a suite.
-type Suite = OnceCell<Exclusive>;
+/// A suite that a test uses, with a channel that closes when the thread of the test ends.
+type Held = (Arc<Suite>, Sender<()>);
+
+/// The control plane of a suite, and how many tests have used it.
+#[derive(Default)]
+struct Suite {
+    control_plane: OnceCell<Exclusive>,
+    tests: AtomicUsize,
+}
 
 impl ControlPlane {
     /// The control plane that all tests of a suite share; it is empty for the first caller. The suite keeps it at least until the calling thread ends, and
@@ -48,7 +59,7 @@ impl ControlPlane {
     /// As [`ControlPlane::exclusive`]. Only this caller gets the error, and the next caller tries again.
     pub async fn shared(suite: &'static str) -> Result<&'static Self> {
         let suite = hold(suite)?;
-        Ok(suite.get_or_try_init(Self::exclusive_without_crds).await?.leaked())
+        Ok(suite.control_plane.get_or_try_init(Self::exclusive_without_crds).await?.leaked())
     }
 
     /// Sets something up once for each `name`, such as an operator. The result is kept as long as the suite has the control plane.
@@ -80,27 +91,37 @@ async fn get_or_make<T: Clone>(cell: &Once<T>, make: impl AsyncFnOnce() -> Resul
 fn hold(name: &'static str) -> Result<Arc<Suite>> {
     static SUITES: Mutex<BTreeMap<&str, Weak<Suite>>> = Mutex::new(BTreeMap::new());
     thread_local! {
-        /// These channels close when the thread ends.
-        static ALIVE: RefCell<Vec<Sender<()>>> = const { RefCell::new(Vec::new()) };
+        static HELD: RefCell<BTreeMap<&'static str, Held>> = const { RefCell::new(BTreeMap::new()) };
     }
+    if let Some(suite) = HELD.with_borrow(|held| held.get(name).map(|(suite, _)| Arc::clone(suite))) {
+        return Ok(suite);
+    }
+
     let mut suites = lock(&SUITES);
-    let suite = suites.get(name).and_then(Weak::upgrade).unwrap_or_default();
+    let suite = suites.get(name).and_then(Weak::upgrade).filter(|suite| !suite.is_full()).unwrap_or_default();
+    suite.tests.fetch_add(1, Ordering::Relaxed);
     suites.insert(name, Arc::downgrade(&suite));
+
     let (alive, ended) = channel();
-    ALIVE.with_borrow_mut(|channels| channels.push(alive));
-    let held = Arc::clone(&suite);
+    HELD.with_borrow_mut(|held| held.insert(name, (Arc::clone(&suite), alive)));
+    let lingering = Arc::clone(&suite);
     thread::Builder::new().spawn(move || {
         let _ = ended.recv();
-        linger();
-        drop(held);
+        lingering.linger();
     })?;
     Ok(suite)
 }
 
-fn linger() {
-    let start = Instant::now();
-    thread::sleep(SHORT_LINGER);
-    while start.elapsed() < LINGER && !SLOTS.has_waiting_test() {
-        thread::sleep(Duration::from_millis(500));
+impl Suite {
+    fn is_full(&self) -> bool {
+        self.tests.load(Ordering::Relaxed) >= MAX_TESTS
+    }
+
+    fn linger(&self) {
+        let start = Instant::now();
+        thread::sleep(SHORT_LINGER);
+        while start.elapsed() < LINGER && !SLOTS.has_waiting_test() && !self.is_full() {
+            thread::sleep(Duration::from_millis(500));
+        }
     }
 }
