@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use nsclass_shared::{
-    api::NamespaceClassBinding, class_pass::status::NamespaceSummary, config::Settings, names::CLASS_LABEL,
-    reason::Reason, scope::Verdict,
+    api::NamespaceClassBinding, config::Settings, names::CLASS_LABEL, reason::Reason,
+    reconcile::class::status::NamespaceSummary, scope::Verdict,
 };
 
 /// The state of a namespace, the most urgent first.

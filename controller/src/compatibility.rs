@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use nsclass_shared::{
     identity::ObjectIdentity,
-    plan::{Pass, Refused, Report},
+    plan::{Pass, Refused},
+    reconcile::namespace::Report,
 };
 
 use crate::state::{events::Events, removals::Removals, retry_state::RetryState};

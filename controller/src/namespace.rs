@@ -1,7 +1,7 @@
 //! Reconciles namespaces: gives each namespace the objects of its class, and removes the objects that it should not
 //! have.
 //!
-//! Start reading in [`reconcile`]. It collects the facts with [`observe`] and passes them to `nsclass_shared::plan`,
+//! Start reading in [`reconcile`]. It collects the facts with [`observe`] and passes them to `nsclass_shared::reconcile::namespace`,
 //! which makes all decisions. [`execute`] sends the resulting requests to the API server.
 //!
 //! The modules use these terms:

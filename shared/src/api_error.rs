@@ -28,8 +28,8 @@ pub use conflict::FieldConflict;
 
 use crate::{
     identity::ObjectIdentity,
-    plan::{Outcome, Refusal},
     reason::Reason,
+    reconcile::namespace::{Outcome, Refusal},
 };
 
 /// The parts of a request that its response is interpreted with.

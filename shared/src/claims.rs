@@ -29,10 +29,10 @@ use serde_json::{Value, json};
 
 use crate::{
     api::{Assessment, ClaimStatus, ClassStatus, NamespaceClaim, NamespaceClassBinding, Revision},
+    catalog::{Catalog, ParsedClass, class_of},
     config::Settings,
     names::{BUDGET_ANNOTATION, HOME_USAGE_ANNOTATION},
     scope::WatchedNamespace,
-    wanted::{Catalog, ParsedClass, class_of},
 };
 
 pub use amounts::{Amounts, amount, in_units, written as quantity};

@@ -11,8 +11,8 @@
 //! | read and write our kinds and settings | [`api`], [`config`], [`names`], [`deprecated`] |
 //! | parse, validate and render a class | [`class`] |
 //! | find out whether a namespace is managed | [`scope`], [`licence`] |
-//! | find out what it should have | [`wanted`], [`rollout`], [`claims`] |
-//! | reconcile a namespace, or a class | [`plan`], [`class_pass`] |
+//! | find out which class and revision it gets | [`catalog`], [`rollout`], [`claims`] |
+//! | reconcile a namespace, or a class | [`reconcile`] |
 //! | say why something failed | [`reason`], [`api_error`] |
 //! | run a process | `runtime`, [`lease`], [`usage`] |
 //!
@@ -61,9 +61,10 @@
 pub mod api;
 pub mod api_error;
 pub mod backoff;
+pub mod catalog;
 pub mod claims;
 pub mod class;
-pub mod class_pass;
+mod compatibility;
 pub mod config;
 pub mod deprecated;
 pub mod identity;
@@ -74,8 +75,8 @@ pub mod licence;
 pub mod manifest;
 pub mod mutex;
 pub mod names;
-pub mod plan;
 pub mod reason;
+pub mod reconcile;
 pub mod rollout;
 #[cfg(feature = "runtime")]
 pub mod runtime;
@@ -85,4 +86,5 @@ mod testing;
 pub mod text;
 pub mod usage;
 pub mod validity;
-pub mod wanted;
+
+pub use compatibility::{class_pass, plan, wanted};

@@ -6,9 +6,9 @@ use anyhow::{Context, Result};
 use kube::{Client, ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::Revision,
+    catalog::{Catalog, ParsedClass},
     runtime::GetIfExists,
     text::first_few,
-    wanted::{Catalog, ParsedClass},
 };
 
 use super::{class, classes};

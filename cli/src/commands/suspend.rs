@@ -11,10 +11,9 @@ use kube::{
 };
 use nsclass_shared::{
     api::{GitTarget, v1alpha1::NamespaceClass},
+    catalog::{Catalog, class_of, is_suspended},
     names::{CLASS_LABEL, SUSPEND_ANNOTATION},
-    plan::is_suspended,
     text::counted,
-    wanted::{Catalog, class_of},
 };
 use serde_json::json;
 

@@ -3,11 +3,11 @@
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::{ClassStatus, FullClassStatus, NamespaceClassBinding, conditions::NAMESPACES_SELECTED, get_condition},
+    catalog::Catalog,
     class::{CompiledClass, schema::nearest, template::Variable},
-    class_pass,
     reason::Remark,
+    reconcile::{class as class_reconcile, namespace::Version},
     scope::WatchedNamespace,
-    wanted::{Catalog, Version},
 };
 use serde_json::Value;
 
@@ -43,7 +43,7 @@ pub(super) fn unbound(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Op
 pub(super) fn refused_write(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Option<String> {
     let class = classes.catalog.get(class_of(namespace)?)?;
     let status = ClassStatus::of(&class)?;
-    let refusal = class_pass::refused_write(&status, class.metadata.generation)?;
+    let refusal = class_reconcile::refused_write(&status, class.metadata.generation)?;
     Some(format!("NamespaceClass {} reports: {refusal}", class.name_any()))
 }
 

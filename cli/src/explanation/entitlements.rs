@@ -2,7 +2,7 @@
 
 use nsclass_shared::{
     identity::{GroupKind, ObjectIdentity},
-    plan::is_role_binding,
+    reconcile::namespace::is_role_binding,
 };
 use serde::Serialize;
 use serde_json::Value;

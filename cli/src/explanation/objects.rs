@@ -22,8 +22,10 @@ use nsclass_shared::{
     class::rights::RBAC_GROUP,
     identity::{GroupKind, ObjectIdentity},
     names::{EXCEPT_ANNOTATION, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL},
-    plan::{Decision, Exceptions, Fate, Held, LiveObject, ObjectRef, Ownership, Waiting, altered, fields::paths},
     reason::Reason,
+    reconcile::namespace::{
+        Decision, Exceptions, Fate, Held, LiveObject, ObjectRef, Ownership, Waiting, altered, fields::paths,
+    },
     runtime::sentence,
     scope::WatchedNamespace,
     text::first_few,

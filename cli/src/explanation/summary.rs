@@ -8,13 +8,14 @@ use kube::ResourceExt;
 use nsclass_shared::{
     api::{BindingStatus, Exception, InventoryEntry, Revision, conditions, get_condition},
     class::{inputs::InputValue, skipped::Skipped},
-    class_pass::status::NamespaceSummary,
     identity::ObjectIdentity,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
-    plan::Failure,
     reason::Reason,
+    reconcile::{
+        class::status::NamespaceSummary,
+        namespace::{Failure, Version},
+    },
     scope::WatchedNamespace,
-    wanted::Version,
 };
 use serde_json::{Value, json};
 

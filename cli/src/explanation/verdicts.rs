@@ -6,7 +6,7 @@ use nsclass_shared::{
     api::{BindingStatus, conditions, get_condition},
     identity::ObjectIdentity,
     names::SOURCE_VERSION_ANNOTATION,
-    plan::{Decision, Failure, Waiting},
+    reconcile::namespace::{Decision, Failure, Waiting},
 };
 use serde::Serialize;
 use serde_json::Value;

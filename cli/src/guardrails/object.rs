@@ -5,7 +5,7 @@ use std::sync::Arc;
 use nsclass_shared::{
     class::{ReadClass, finding::Finding, value_rules},
     identity::ObjectIdentity,
-    plan::is_role_binding,
+    reconcile::namespace::is_role_binding,
 };
 use serde_json::{Value, json};
 

@@ -4,7 +4,7 @@ pub(crate) mod aggregation;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use nsclass_shared::{identity::ObjectIdentity, plan::is_role_binding};
+use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding};
 use serde_json::Value;
 
 use super::{

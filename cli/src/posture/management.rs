@@ -5,12 +5,11 @@ use std::collections::HashMap;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::ExceptionState,
-    class_pass::status::NamespaceSummary,
+    catalog::{class_of, is_suspended},
     config::Settings,
-    plan::is_suspended,
     reason::Reason,
+    reconcile::class::status::NamespaceSummary,
     scope::{Verdict, WatchedNamespace},
-    wanted::class_of,
 };
 use serde::{Serialize, Serializer};
 

@@ -6,9 +6,9 @@ use clap::ValueEnum;
 use k8s_openapi::api::rbac::v1::{RoleRef, Subject};
 use kube::ResourceExt;
 use nsclass_shared::{
+    catalog::class_of,
     scope::WatchedNamespace,
     text::{counted, first_few},
-    wanted::class_of,
 };
 use serde::Serialize;
 use serde_json::Value;

@@ -1,4 +1,4 @@
-//! Asks [`nsclass_shared::wanted`] about the classes of a cluster, as they are or with a change.
+//! Asks [`nsclass_shared::reconcile::namespace::Wanted`] about the classes of a cluster, as they are or with a change.
 
 mod manifests;
 
@@ -11,9 +11,10 @@ use std::{
 
 use jiff::Timestamp;
 use kube::{ResourceExt, api::DynamicObject};
-pub(crate) use nsclass_shared::wanted::class_of;
+pub(crate) use nsclass_shared::catalog::class_of;
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition},
+    catalog::{Catalog, ClassSnapshot, ParsedClass, class_after_deletion, class_label, selecting},
     claims::{Home, Rules},
     class::{
         copy::Sources,
@@ -25,13 +26,9 @@ use nsclass_shared::{
     config::Settings,
     kinds::Kinds,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
-    plan::Situation,
     reason::Reason,
+    reconcile::namespace::{Lookups, Situation, Subject, Version, Wanted},
     scope::{Verdict, WatchedNamespace},
-    wanted::{
-        Catalog, ClassSnapshot, Lookups, ParsedClass, Subject, Version, Wanted, class_after_deletion, class_label,
-        selecting,
-    },
 };
 
 use super::{

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_shared::{
     identity::ObjectIdentity,
-    plan::{LiveObject, Outcome},
+    reconcile::namespace::{LiveObject, Outcome},
 };
 use serde_json::Value;
 

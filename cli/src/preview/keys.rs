@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::LazyLock};
 use kube::ResourceExt;
 use nsclass_shared::{
     api::Host,
+    catalog::Catalog,
     class::{
         CompiledClass,
         finding::Finding,
@@ -16,10 +17,9 @@ use nsclass_shared::{
         variables::Variables,
     },
     names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, OBJECT_CLASS_LABEL, PROTECTED_LABEL},
-    plan::{Refusal, Step},
+    reconcile::namespace::{Refusal, Step, Target, Version},
     scope::WatchedNamespace,
     text::first_few,
-    wanted::{Catalog, Target, Version},
 };
 
 /// The type of a built-in field never changes, so these can judge values for every version of Kubernetes.

@@ -4,7 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::core::ObjectMeta;
 use nsclass_shared::{
     names::FIELD_MANAGER,
-    plan::{Held, LiveObject, fields::Tree},
+    reconcile::namespace::{Held, LiveObject, fields::Tree},
 };
 use serde_json::Value;
 

@@ -15,6 +15,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::{NamespaceClassBinding, Revision, v1alpha1::NamespaceClass},
+    catalog::{ParsedClass, parse_revision},
     class::{
         CompiledItem, ReadClass,
         copy::{Content, Source, Sources},
@@ -24,7 +25,6 @@ use nsclass_shared::{
     reason::Reason,
     runtime::{ServedKinds, sentence},
     scope::WatchedNamespace,
-    wanted::{ParsedClass, parse_revision},
 };
 use serde_json::{Map, Value};
 

@@ -16,7 +16,7 @@ use nsclass_shared::{
         ELSEWHERE_ANNOTATION, LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION,
         OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
     },
-    plan::{
+    reconcile::namespace::{
         ClassState, Cluster, Confirmation, Decision, Desired, Failure, LiveObject, ObjectRef, Outcome, Precondition,
         Requeue, Situation, Step, Trial, Waiting, cluster_role_of, reconcile, with_fields,
     },

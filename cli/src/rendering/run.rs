@@ -14,6 +14,7 @@ use kube::{
 use nsclass_manifests::kinds::{KindTable, Kinds};
 use nsclass_shared::{
     api::v1alpha1::NamespaceClass,
+    catalog::{Catalog, ClassSnapshot, class_label, class_of, selecting},
     class::{
         CompiledClass, CompiledItem, ReadClass,
         finding::{Finding, Reason},
@@ -26,9 +27,8 @@ use nsclass_shared::{
     config::{Config, Settings},
     identity::Gvk,
     names::{CLASS_LABEL, GUARDED_PREFIX},
-    plan::Exceptions,
+    reconcile::namespace::{Exceptions, Lookups, Target, Version},
     scope::WatchedNamespace,
-    wanted::{Catalog, ClassSnapshot, Lookups, Target, Version, class_label, class_of, selecting},
 };
 use serde_json::{Value, json};
 

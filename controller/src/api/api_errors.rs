@@ -8,8 +8,8 @@ use nsclass_shared::{
     api_error::{Action, ApiError, Asked},
     identity::ObjectIdentity,
     names,
-    plan::{Outcome, Refusal, UNREACHABLE},
     reason::Reason,
+    reconcile::namespace::{Outcome, Refusal, UNREACHABLE},
     runtime::sentence,
 };
 

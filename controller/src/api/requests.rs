@@ -7,7 +7,7 @@ use kube::{
 };
 use nsclass_shared::{
     identity::ObjectIdentity,
-    plan::{ObjectRef, is_read_whole},
+    reconcile::namespace::{ObjectRef, is_read_whole},
     runtime::{KeepManagedFields, Scoped, ScopedClient, ServedKinds, Unscoped},
 };
 use serde::{Deserialize, de::DeserializeOwned};

@@ -21,7 +21,7 @@ use kube::{
 };
 use nsclass_shared::{
     names,
-    plan::{Held, LiveObject, Outcome, fields::Tree, shares_fields, short_hash},
+    reconcile::namespace::{Held, LiveObject, Outcome, fields::Tree, shares_fields, short_hash},
 };
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
 use serde_json::{Value, json, value::RawValue};

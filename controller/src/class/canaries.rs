@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::{StreamExt, stream};
 use nsclass_shared::{
-    class_pass::{Awaited, Unhealthy},
+    reconcile::class::{Awaited, Unhealthy},
     runtime::{Scoped, sentence},
 };
 use serde_json::Value;

@@ -19,16 +19,17 @@ use kube::{
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition, v1alpha1::NamespaceClass},
     backoff::random,
-    class_pass::{
-        Caches, ClassOutcome, ClassPass, KeptRevisions, Leader, status::FinalizerChange, without_stored_revision,
-    },
     mutex::lock,
     names,
-    plan::Refusal,
     reason::{Reason, Remark},
+    reconcile::{
+        class::{
+            Caches, ClassOutcome, ClassPass, KeptRevisions, Leader, status::FinalizerChange, without_stored_revision,
+        },
+        namespace::{Basis, Refusal},
+    },
     rollout::Checkpoint,
     runtime::{Unscoped, WATCH_SECONDS, follow_watch, sentence, watch_own},
-    wanted::Basis,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;

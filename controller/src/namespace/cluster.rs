@@ -10,8 +10,7 @@ use std::time::Duration;
 use nsclass_shared::{
     api::NamespaceClassBinding,
     backoff::{jittered, random},
-    plan::{Cause, Cluster, Confirmation, Desired, Outcome, Refusal, Situation, Step, Trial},
-    wanted::Basis,
+    reconcile::namespace::{Basis, Cause, Cluster, Confirmation, Desired, Outcome, Refusal, Situation, Step, Trial},
 };
 
 use super::{
@@ -114,7 +113,7 @@ impl RealCluster<'_> {
 
 #[cfg(test)]
 mod tests {
-    use nsclass_shared::plan;
+    use nsclass_shared::reconcile::namespace;
 
     use super::*;
 
@@ -125,7 +124,7 @@ mod tests {
     /// Unoptimised, the deepest repair needs about 100 times this size of its thread's stack, which has 2 MiB.
     #[test]
     fn the_future_of_a_pass_is_small_enough_for_the_stack() {
-        let bytes = size_of_future(plan::reconcile);
+        let bytes = size_of_future(namespace::reconcile);
         assert!(bytes <= 10 << 10, "it has {bytes} bytes; box the future that has grown");
     }
 }

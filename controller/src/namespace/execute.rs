@@ -22,7 +22,7 @@ use nsclass_shared::{
     api_error::Action,
     identity::ObjectIdentity,
     names,
-    plan::{Cause, LiveObject, ObjectRef, Outcome, Step},
+    reconcile::namespace::{Cause, LiveObject, ObjectRef, Outcome, Step},
     runtime::{Scoped, deletion},
 };
 use serde_json::{Value, json};

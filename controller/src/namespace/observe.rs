@@ -8,9 +8,8 @@ use jiff::{RoundMode, Timestamp, TimestampRound, Unit};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
 use nsclass_shared::{
-    plan::{Situation, damage},
+    reconcile::namespace::{Basis, Lookups, Situation, Subject, Wanted, damage},
     scope::{Snapshot, Verdict},
-    wanted::{Basis, Lookups, Subject, Wanted},
 };
 use thiserror::Error;
 

@@ -1,6 +1,6 @@
 //! Takes namespaces from the queue and reconciles them.
 //!
-//! A reconcile observes the namespace, runs a **pass** ([`plan::reconcile`], which decides on the requests), and
+//! A reconcile observes the namespace, runs a **pass** ([`namespace::reconcile`], which decides on the requests), and
 //! concludes: it reports the result in metrics, events and the log, and schedules the next reconcile.
 
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc, time::Duration};
@@ -9,9 +9,11 @@ use kube::ResourceExt;
 use nsclass_shared::{
     api::{BindingStatus, NamespaceClassBinding, conditions, get_condition},
     backoff::random,
-    plan::{self, Intent, Progress, Report, Requeue},
+    reconcile::{
+        namespace,
+        namespace::{Basis, Intent, Progress, Report, Requeue},
+    },
     scope::Verdict,
-    wanted::Basis,
 };
 use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
@@ -153,7 +155,7 @@ async fn observe_and_run(
         retry_after: Duration::ZERO,
         error: None,
     };
-    let pass = Box::pin(plan::reconcile(&mut cluster, &situation)).await;
+    let pass = Box::pin(namespace::reconcile(&mut cluster, &situation)).await;
 
     if pass.is_recorded() {
         unwritten::note_up_to_date(context, name);

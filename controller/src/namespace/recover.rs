@@ -8,13 +8,13 @@ use std::collections::BTreeSet;
 use kube::{ResourceExt, api::ListParams};
 use nsclass_shared::{
     api::InventoryEntry,
+    catalog::Catalog,
     class::CompiledItem,
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names,
-    plan::{LiveObject, ObjectRef, Search},
+    reconcile::namespace::{LiveObject, ObjectRef, Search},
     runtime::{PAGE, Scoped, ScopedClient},
-    wanted::Catalog,
 };
 
 use crate::{api::seen::Seen, leader::connect::metadata_only, state::context::Context};

@@ -10,7 +10,7 @@ use nsclass_shared::{
     api_error::Action,
     identity::Gvk,
     names::FIELD_MANAGER,
-    plan::{Desired, Outcome, Trial, cluster_role_of},
+    reconcile::namespace::{Desired, Outcome, Trial, cluster_role_of},
     runtime::ClusterRoles,
 };
 use serde::de::IgnoredAny;

@@ -6,9 +6,9 @@ use std::collections::HashMap;
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
 use nsclass_shared::{
-    class_pass::other_instance,
     config::Settings,
     names,
+    reconcile::class::other_instance,
     scope::{Change, WatchedNamespace},
 };
 

@@ -12,12 +12,11 @@ use kube::{
 };
 use nsclass_shared::{
     backoff::{jittered, random},
+    catalog::{Catalog, class_label, is_deselected, is_suspended, next_class, selecting},
     mutex::lock,
     names::{CLASS_LABEL, FIELD_MANAGER, SELECTED_ANNOTATION},
-    plan::is_suspended,
     runtime::sentence,
     scope::Snapshot,
-    wanted::{Catalog, class_label, is_deselected, next_class, selecting},
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;

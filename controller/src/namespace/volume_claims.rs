@@ -8,8 +8,8 @@ use kube::{
 };
 use nsclass_shared::{
     identity::ObjectIdentity,
-    plan::Refusal,
     reason::Reason,
+    reconcile::namespace::Refusal,
     runtime::{Scoped, sentence},
 };
 use serde::Deserialize;

@@ -18,8 +18,8 @@ use std::{
 use nsclass_shared::{
     identity::ObjectIdentity,
     mutex::lock,
-    plan::{Failure, Outcome, Refusal, Step, Trial},
     reason::Reason,
+    reconcile::namespace::{Failure, Outcome, Refusal, Step, Trial},
 };
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
@@ -264,7 +264,7 @@ mod tests {
     use futures::{FutureExt, StreamExt, future::join_all, stream::FuturesUnordered};
     use nsclass_shared::{
         api::{BindingSpec, NamespaceClassBinding},
-        plan::ObjectRef,
+        reconcile::namespace::ObjectRef,
     };
 
     use super::*;

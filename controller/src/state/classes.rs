@@ -13,9 +13,9 @@ use kube::{
     api::{ApiResource, DynamicObject},
     runtime::reflector::{ObjectRef, Store},
 };
-pub use nsclass_shared::wanted::{Target, has_finalizer as is_protected};
 use nsclass_shared::{
     api::{Assessment, v1alpha1::NamespaceClass},
+    catalog::{Catalog, ParsedClass},
     class::{CompiledClass, copy::Source, guarded::GuardedKeys},
     config::Settings,
     identity::Gvk,
@@ -24,8 +24,8 @@ use nsclass_shared::{
     rollout::undo::UndoMark,
     runtime::{Scopes, ServedKinds},
     scope::Selector,
-    wanted::{Catalog, ParsedClass},
 };
+pub use nsclass_shared::{catalog::has_finalizer as is_protected, reconcile::namespace::Target};
 use serde_json::Value;
 
 use super::{revisions::Revisions, sources::Sources};

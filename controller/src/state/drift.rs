@@ -26,7 +26,7 @@ use nsclass_shared::{
     api::{BindingStatus, InventoryEntry},
     identity::{GroupKind, Gvk, ObjectIdentity},
     mutex::lock,
-    plan::{Coverage, Report, Suspect},
+    reconcile::namespace::{Coverage, Report, Suspect},
     runtime::{ClusterRoles, Latch},
 };
 use tokio::{

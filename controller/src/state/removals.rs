@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use nsclass_shared::{
     config::Config,
     mutex::lock,
-    plan::{Paces, Progress, pace::Waits},
+    reconcile::namespace::{Paces, Progress, pace::Waits},
 };
 
 use super::bindings::Bindings;

@@ -19,14 +19,14 @@ use kube::{
 };
 use nsclass_shared::{
     api::Revision,
+    catalog::{Parts, parse_revision},
     class::copy::Source,
-    class_pass::KeptRevisions,
     json::escaped,
     mutex::lock,
     names::{FIELD_MANAGER, FIRST_NUMBER_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
+    reconcile::class::KeptRevisions,
     rollout::history::RolloutHistory,
     runtime::{GetIfExists, Unscoped, deletion},
-    wanted::{Parts, parse_revision},
 };
 use serde_json::{Map, Value, json};
 

@@ -12,13 +12,14 @@ use serde_json::{Value, json};
 use super::{Home, Rules};
 use crate::{
     api::Drift,
+    catalog::class_of,
     class::{CompiledClass, guarded::GuardedKeys, policy::Policy, render::RenderedObject, variables::Variables},
     identity::Gvk,
     kinds::Scope,
+    reconcile::namespace::{Target, Version},
     scope::WatchedNamespace,
     text::excerpt,
     validity::is_qualified_name,
-    wanted::{Target, Version, class_of},
 };
 
 /// Quantities in billionths, by resource.

@@ -20,9 +20,9 @@ use kube::ResourceExt;
 use super::{Decision, Rules, SEPARATOR, class};
 use crate::{
     api::{NamespaceClaim, Ttl},
+    catalog::class_of,
     names::{EXPIRES_ANNOTATION, HOME_LABEL, KEPT_ANNOTATION, RENEWAL_ANNOTATION, TTL_ANNOTATION, TTLS_ANNOTATION},
     scope::WatchedNamespace,
-    wanted::class_of,
 };
 
 /// An expiry is announced this long before, or after three quarters of a shorter life.

@@ -25,11 +25,10 @@ use serde_json::{Value, json};
 use super::{ClaimReason, Decision, Home, Rules, Unlicensed, Write, home_of, life};
 use crate::{
     api::{Assessment, NamespaceClaim},
+    catalog::{class_of, is_suspended},
     class::{keys::WITHDRAWN, list},
     names::{CLAIMS_PREFIX, CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL},
-    plan::is_suspended,
     scope::{Verdict, WatchedNamespace},
-    wanted::class_of,
 };
 
 /// Whether an admin lets this namespace claim others.

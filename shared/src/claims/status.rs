@@ -14,11 +14,10 @@ use super::{
 };
 use crate::{
     api::{Assessment, ClaimStatus, NamespaceClaim, conditions, get_condition, set_condition},
+    catalog::{class_of, is_suspended},
     names::{EXPIRED_ANNOTATION, KEPT_ANNOTATION, PROTECTED_LABEL},
-    plan::is_suspended,
     reason::Reason,
     scope::WatchedNamespace,
-    wanted::class_of,
 };
 
 /// How long an expired claim stays.

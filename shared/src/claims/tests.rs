@@ -8,9 +8,9 @@ use serde_json::json;
 use super::*;
 use crate::{
     api::{ClaimSpec, v1alpha1::NamespaceClass},
+    catalog::ClassSnapshot,
     config::Config,
     testing::{manifest, scope},
-    wanted::ClassSnapshot,
 };
 
 fn quota(name: &str, spec: &Value) -> Value {

@@ -21,10 +21,10 @@ use super::{
 };
 use crate::{
     api::Assessment,
+    catalog::class_of,
     names::{BUDGET_ANNOTATION, CLAIMS_PREFIX},
     scope::WatchedNamespace,
     text::{counted, few},
-    wanted::class_of,
 };
 
 /// The limits of a home and their use.

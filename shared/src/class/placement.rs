@@ -97,7 +97,7 @@ mod tests {
         class::{CompiledClass, variables::Variables},
         config::Config,
         identity::Gvk,
-        plan::{marks::Owner, rendering},
+        reconcile::namespace::{marks::Owner, rendering},
     };
 
     #[test]

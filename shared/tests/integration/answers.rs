@@ -12,8 +12,8 @@ use kube::core::{
 use nsclass_shared::{
     api_error::{Action, ApiError, Asked},
     identity::ObjectIdentity,
-    plan::Outcome,
     reason::Reason,
+    reconcile::namespace::Outcome,
 };
 use proptest::prelude::*;
 

@@ -6,10 +6,13 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 const CRATES: [&str; 8] = ["certs", "cli", "controller", "manifests", "shared", "testkit", "webhook", "writeback"];
+
+/// The modules of `nsclass_shared` that only its module `compatibility` offers.
+const EARLIER_PATHS: [&str; 3] = ["class_pass", "plan", "wanted"];
 
 /// The source of each module, by its path below the crate root.
 type Sources = BTreeMap<Vec<String>, String>;
@@ -26,6 +29,33 @@ fn there_are_no_circular_imports() {
     };
     let found: Vec<_> = CRATES.into_iter().map(of_crate).filter(|(_, circles)| !circles.is_empty()).collect();
     assert!(found.is_empty(), "these modules import each other: {found:#?}");
+}
+
+#[test]
+fn our_own_code_uses_no_path_of_an_earlier_release() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let mut found = Vec::new();
+    for name in CRATES.into_iter().chain(["demo", "tests", "xtask"]) {
+        for file in rust_files(&root.join(name)) {
+            let code = fs::read_to_string(&file).unwrap();
+            let prefix = if file.starts_with(root.join("shared/src")) { "crate::" } else { "nsclass_shared::" };
+            let starts = code.match_indices(prefix).map(|(at, _)| &code[at + prefix.len()..]);
+            let mut used = starts.flat_map(|mut rest| paths(&mut rest, Vec::new()));
+            if used.any(|path| EARLIER_PATHS.contains(&&*path[0])) {
+                found.push(file);
+            }
+        }
+    }
+    assert!(found.is_empty(), "these files use one of {EARLIER_PATHS:?}: {found:#?}");
+}
+
+/// The files below a directory, without the modules `compatibility`.
+fn rust_files(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let entries =
+        entries.filter(|path| path.file_stem().is_some_and(|name| name != "compatibility" && name != "target"));
+    let files = entries.flat_map(|path| if path.is_dir() { rust_files(&path) } else { vec![path] });
+    files.filter(|path| path.extension().is_some_and(|end| end == "rs")).collect()
 }
 
 #[test]

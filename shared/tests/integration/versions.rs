@@ -7,7 +7,8 @@ use jiff::Timestamp;
 use nsclass_shared::{
     api::NamespaceClassBinding,
     config::NamespaceFinalizer,
-    plan::{ClassState, Coverage, NamespaceFacts, NamespaceState, Observed, Outcome, Pass, Step},
+    plan::Pass,
+    reconcile::namespace::{ClassState, Coverage, NamespaceFacts, NamespaceState, Observed, Outcome, Step},
     scope::Verdict,
 };
 use serde_json::{Value, json};

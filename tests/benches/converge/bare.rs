@@ -8,7 +8,7 @@ use kube::{
     Api, Client,
     api::{DynamicObject, Patch, PatchParams},
 };
-use nsclass_shared::{names::FIELD_MANAGER, plan::Desired};
+use nsclass_shared::{names::FIELD_MANAGER, reconcile::namespace::Desired};
 use nsclass_testkit::{ControlPlane, Identity, audit::Request};
 
 use crate::{

@@ -8,7 +8,7 @@ use nsclass_shared::{
     class::{CompiledClass, guarded::GuardedKeys, policy::Policy, variables::Variables},
     identity::Gvk,
     kinds::Scope,
-    plan::{Desired, marks::Owner, rendering},
+    reconcile::namespace::{Desired, marks::Owner, rendering},
 };
 use serde_json::{Value, json};
 

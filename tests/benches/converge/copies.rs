@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use k8s_openapi::{ByteString, api::core::v1::Secret};
 use kube::{Api, api::ListParams};
-use nsclass_shared::{names::OBJECT_CLASS_LABEL, plan::Desired};
+use nsclass_shared::{names::OBJECT_CLASS_LABEL, reconcile::namespace::Desired};
 use nsclass_testkit::eventually_within;
 use serde_json::json;
 

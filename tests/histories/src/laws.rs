@@ -18,7 +18,7 @@ use std::{collections::BTreeMap, fmt::Debug};
 use jiff::{SignedDuration, Timestamp};
 use nsclass_shared::{
     api::{BindingStatus, ClassStatus},
-    plan::{Intent, Progress},
+    reconcile::namespace::{Intent, Progress},
 };
 
 use crate::{

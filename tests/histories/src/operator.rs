@@ -17,22 +17,24 @@ use kube::{
 };
 use nsclass_shared::{
     api::{Host, NamespaceClassBinding, Revision, v1alpha1::NamespaceClass},
+    catalog::{Catalog, ParsedClass, parse_revision, selecting},
     class::{
         copy::{Content, Source, Sources},
         selection::Selecting,
     },
-    class_pass::{Awaited, Caches, ClassPass, KeptRevisions, Leader, status::FinalizerChange},
     config::{Config, Settings},
     identity::Gvk,
     kinds::Scope,
     names::{CLASS_LABEL, FINALIZER, FIRST_NUMBER_ANNOTATION, RENDERED_ANNOTATION, SELECTED_ANNOTATION},
-    plan::{
-        Cluster, Confirmation, Desired, ObjectRef, Outcome, Paces, Progress, Search, Situation, Step, Suspect, Trial,
-        damage, reconcile,
+    reconcile::{
+        class::{Awaited, Caches, ClassPass, KeptRevisions, Leader, status::FinalizerChange},
+        namespace::{
+            Basis, Cluster, Confirmation, Desired, Lookups, ObjectRef, Outcome, Paces, Progress, Search, Situation,
+            Step, Subject, Suspect, Trial, Wanted, damage, reconcile,
+        },
     },
     rollout::history::RolloutHistory,
     scope::{Index, Snapshot, Verdict, WatchedNamespace},
-    wanted::{Basis, Catalog, Lookups, ParsedClass, Subject, Wanted, parse_revision, selecting},
 };
 use serde_json::{Value, json};
 

@@ -10,7 +10,7 @@ use nsclass_shared::{
     api::{BindingStatus, Host, InventoryEntry, NamespaceClassBinding},
     identity::ObjectIdentity,
     names::OBJECT_ANNOTATION,
-    plan::{Held, LiveObject, is_read_whole},
+    reconcile::namespace::{Held, LiveObject, is_read_whole},
     scope::WatchedNamespace,
 };
 use serde::Deserialize;

@@ -7,8 +7,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{ClassStatus, Host, Revision, get_condition},
-    plan::Intent,
-    wanted::Catalog,
+    catalog::Catalog,
+    reconcile::namespace::Intent,
 };
 use serde_json::{Value, json};
 

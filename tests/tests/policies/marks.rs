@@ -5,7 +5,7 @@ use nsclass_shared::{
     api::Drift,
     identity::{GroupKind, ObjectIdentity},
     names::FIELD_MANAGER,
-    plan::marks::{Owner, mark},
+    reconcile::namespace::marks::{Owner, mark},
 };
 use serde_json::{Value, json};
 

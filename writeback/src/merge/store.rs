@@ -28,7 +28,7 @@ use kube::{
 };
 use nsclass_shared::{
     names::{AGREED_STATE_LABEL, INSTANCE_LABEL, MANAGED_BY_LABEL, agreed_state_key},
-    plan::short_hash,
+    reconcile::namespace::short_hash,
     runtime::{GetIfExists, Unscoped, deletion},
 };
 use ring::rand::{SystemRandom, generate};

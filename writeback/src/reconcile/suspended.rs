@@ -7,7 +7,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::GitTarget, names::SUSPEND_ANNOTATION, plan::is_suspended, reason::Remark, scope::Snapshot, text::with_remedy,
+    api::GitTarget, catalog::is_suspended, names::SUSPEND_ANNOTATION, reason::Remark, scope::Snapshot,
+    text::with_remedy,
 };
 
 use crate::spec::{

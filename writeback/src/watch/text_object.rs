@@ -10,7 +10,7 @@ use kube::{
     Resource,
     core::{ApiResource, DynamicResourceScope, ObjectMeta},
 };
-use nsclass_shared::plan::is_suspended;
+use nsclass_shared::catalog::is_suspended;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, value::RawValue};
 

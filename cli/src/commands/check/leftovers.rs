@@ -18,7 +18,7 @@ use nsclass_shared::{
     class::rank::Rank,
     identity::{GroupKind, ObjectIdentity},
     names::{CLASS_LABEL, MANAGED_LABEL, OBJECT_NAMESPACE_LABEL},
-    plan::Ownership,
+    reconcile::namespace::Ownership,
     scope::Verdict,
     text::first_few,
 };

@@ -10,10 +10,10 @@ use kube::{
 };
 use nsclass_shared::{
     api::{ClassStatus, Rollout, conditions, get_condition},
-    class_pass::status::NamespaceSummary,
     config::Settings,
     names::{CLASS_LABEL, WHEN_ANNOTATION},
     reason::Reason,
+    reconcile::class::status::NamespaceSummary,
     runtime::sentence,
     scope::Verdict,
 };

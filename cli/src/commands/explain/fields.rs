@@ -9,7 +9,7 @@ use nsclass_shared::{
     },
     identity::ObjectIdentity,
     names::{FIELD_MANAGER, OBJECT_CLASS_LABEL},
-    plan::fields::paths,
+    reconcile::namespace::fields::paths,
     scope::WatchedNamespace,
 };
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use nsclass_shared::{
     class::{inputs::InputValue, skipped::Skipped},
-    plan::failure_message,
+    reconcile::namespace::failure_message,
 };
 
 use crate::{

@@ -20,10 +20,11 @@ use std::{
 use anyhow::{Result, ensure};
 use kube::ResourceExt;
 use nsclass_shared::{
+    catalog::Catalog,
     claims::is_home,
     names::HOME_LABEL,
+    reconcile::namespace::suspension,
     scope::{Verdict, WatchedNamespace},
-    wanted::{Catalog, suspension},
 };
 
 use super::{

@@ -8,8 +8,8 @@ use nsclass_shared::{
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names::{EXCEPT_ANNOTATION, POD_SECURITY_LABEL},
-    plan::{LiveObject, Outcome, Refusal},
     reason::Reason,
+    reconcile::namespace::{LiveObject, Outcome, Refusal},
     scope::WatchedNamespace,
 };
 use proptest::prelude::*;

@@ -15,7 +15,7 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_manifests::appliers::{HELM, Tool};
-use nsclass_shared::{class::budget::MAX_CLIENT_SIDE_BYTES, plan::fields::merge_patch};
+use nsclass_shared::{class::budget::MAX_CLIENT_SIDE_BYTES, reconcile::namespace::fields::merge_patch};
 use serde_json::{Value, json};
 
 use crate::{

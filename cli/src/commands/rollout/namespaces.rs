@@ -10,12 +10,12 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision},
-    class_pass::{awaits_label, status::NamespaceSummary},
+    catalog::{Catalog, class_of},
     config::Settings,
     names::CLASS_LABEL,
+    reconcile::class::{awaits_label, status::NamespaceSummary},
     runtime::GetIfExists,
     scope::{Selector, Verdict, WatchedNamespace},
-    wanted::{Catalog, class_of},
 };
 
 use crate::{

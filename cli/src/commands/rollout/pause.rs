@@ -7,7 +7,7 @@ use kube::{
     Api, Client, ResourceExt,
     api::{DynamicObject, Patch, PatchParams},
 };
-use nsclass_shared::{api::ClassStatus, names::UNDO_ANNOTATION, rollout::undo::UndoMark, wanted::Catalog};
+use nsclass_shared::{api::ClassStatus, catalog::Catalog, names::UNDO_ANNOTATION, rollout::undo::UndoMark};
 use serde_json::{Value, json};
 
 use super::{

@@ -10,7 +10,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::{ClassStatus, FullClassStatus, Promotion, Revision, conditions, get_condition},
-    wanted::Catalog,
+    catalog::Catalog,
 };
 use serde_json::json;
 use tokio::time::{Instant, sleep};

@@ -7,10 +7,10 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::Client;
 use nsclass_shared::{
     api::{FullClassStatus, NamespaceCounts, Revision},
-    class_pass::refused_write,
+    catalog::Catalog,
+    reconcile::class::refused_write,
     rollout::promote_command,
     runtime::sentence,
-    wanted::Catalog,
 };
 use serde::Serialize;
 use serde_json::json;

@@ -11,14 +11,14 @@ use std::{
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{Adoption, NamespaceClassBinding, Revision},
+    catalog::ClassFacts,
     class::{
         CompiledClass, CompiledItem, finding::ItemRef, path::FieldPath, render::RenderedObject, variables::Variables,
     },
     identity::ObjectIdentity,
     mutex::lock,
-    plan::{ClassFacts, ClassState},
+    reconcile::namespace::{ClassState, Target, Version, last_applied},
     scope::WatchedNamespace,
-    wanted::{Target, Version, last_applied},
 };
 use serde_json::Value;
 

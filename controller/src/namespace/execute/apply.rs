@@ -6,11 +6,11 @@ use nsclass_shared::{
     api_error::Action,
     json::ApplyBody,
     names,
-    plan::{
+    reason::Reason,
+    reconcile::namespace::{
         ObjectRef, Outcome, Precondition, Purpose, Refusal, Transfer, ends_rolling_updates, has_pull_secrets,
         with_pull_secrets,
     },
-    reason::Reason,
 };
 use serde_json::{Value, json};
 

@@ -21,13 +21,13 @@ use nsclass_shared::{
     class::rank::Rank,
     json::ApplyBody,
     names,
-    plan::{
+    reason::Reason,
+    reconcile::namespace::{
         Inspected, ObjectRef, Outcome, Refusal, admission_changed, altered,
         content::{content, correction},
         fields::{changed_by, merge_patch},
         has_pull_secrets, lacking, opened, with_pull_secrets,
     },
-    reason::Reason,
     runtime::Scoped,
 };
 use serde::Deserialize;

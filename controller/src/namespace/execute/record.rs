@@ -11,7 +11,9 @@ use kube::{
     Api, Resource, ResourceExt,
     api::{ApiResource, PartialObjectMeta, PostParams},
 };
-use nsclass_shared::{api::NamespaceClassBinding, api_error::Action, names, plan::Outcome, runtime::deletion};
+use nsclass_shared::{
+    api::NamespaceClassBinding, api_error::Action, names, reconcile::namespace::Outcome, runtime::deletion,
+};
 
 use super::apply::METADATA_FIRST;
 use crate::{

@@ -2,7 +2,7 @@
 
 use nsclass_shared::{
     identity::ObjectIdentity,
-    plan::{Cause, Precondition, Purpose, Step},
+    reconcile::namespace::{Cause, Precondition, Purpose, Step},
 };
 
 use crate::{

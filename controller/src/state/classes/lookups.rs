@@ -1,4 +1,4 @@
-//! The requests behind [`nsclass_shared::wanted`]. They are sent only for what was not read yet: earlier revisions,
+//! The requests behind [`nsclass_shared::reconcile::namespace::Wanted`]. They are sent only for what was not read yet: earlier revisions,
 //! kinds, sources, and the annotations of a namespace if a template uses them.
 
 use std::collections::BTreeMap;
@@ -7,11 +7,11 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use nsclass_shared::{
     api::{NamespaceClassBinding, Revision},
+    catalog::ParsedClass,
     class::{CompiledClass, CompiledItem, copy::Sources},
     config::Settings,
-    plan::{ClassState, Desired},
+    reconcile::namespace::{ClassState, Desired, History, Lookups, Target, Version, last_applied},
     runtime::{Scopes, ServedKinds},
-    wanted::{History, Lookups, ParsedClass, Target, Version, last_applied},
 };
 
 use super::{Classes, definition_is_going, gvks};

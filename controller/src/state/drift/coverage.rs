@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use nsclass_shared::{api::InventoryEntry, identity::GroupKind, plan::Coverage};
+use nsclass_shared::{api::InventoryEntry, identity::GroupKind, reconcile::namespace::Coverage};
 use tokio::time::Instant;
 
 /// How long the API server of a kind may be unavailable before its objects count as unreachable.

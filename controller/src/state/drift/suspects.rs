@@ -10,8 +10,8 @@ use nsclass_shared::{
     api::InventoryEntry,
     class::rank::Rank,
     identity::ObjectIdentity,
-    plan::{Report, Suspect},
     reason::Reason,
+    reconcile::namespace::{Report, Suspect},
 };
 use tokio::time::Instant;
 

@@ -1,7 +1,7 @@
 use nsclass_shared::{
     config::Config,
-    plan::{Failure, Repair, Requeue},
     reason::Reason,
+    reconcile::namespace::{Failure, Repair, Requeue},
 };
 
 use super::*;

@@ -16,7 +16,7 @@ use nsclass_shared::{
     backoff::Backoff,
     identity::{GroupKind, Gvk, ObjectIdentity},
     names,
-    plan::{ObjectRef, Ownership, is_doubtful},
+    reconcile::namespace::{ObjectRef, Ownership, is_doubtful},
     runtime::{FailureLog, WATCH_SECONDS, watch_cluster},
     scope::Verdict,
 };

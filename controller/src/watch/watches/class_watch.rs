@@ -5,10 +5,9 @@ use std::collections::{HashMap, HashSet};
 use kube::{ResourceExt, api::DynamicObject, runtime::watcher::Event};
 use nsclass_shared::{
     api::{ClassStatus, RolloutProgress},
+    catalog::{is_starting, is_suspended},
     names,
-    plan::is_suspended,
     rollout::RolloutState,
-    wanted::is_starting,
 };
 
 use super::{enqueue_bound, enqueue_labelled, enqueue_namespaces};

@@ -3,7 +3,7 @@ use serde_json::json;
 use super::*;
 use crate::{
     class::{CompiledClass, finding::sentences, policy::Policy},
-    plan::{Rendering, marks::Owner, rendering},
+    reconcile::namespace::{Rendering, marks::Owner, rendering},
     testing::{Blue, config_map, manifest},
 };
 

@@ -3,6 +3,7 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use crate::{
+    catalog::ParsedClass,
     class::{
         CompiledClass, ReadClass, compose,
         finding::sentences,
@@ -12,7 +13,6 @@ use crate::{
         rights::{State, needed},
     },
     testing::{Blue, config_map, group, role_binding, scope},
-    wanted::ParsedClass,
 };
 
 const KEY: &str = "var.nsclass.io/x";

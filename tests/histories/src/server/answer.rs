@@ -6,8 +6,8 @@ use nsclass_shared::{
     api::{Host, NamespaceClassBinding},
     identity::ObjectIdentity,
     names::{DOMAIN, FINALIZER, KEYS_ANNOTATION, PROTECTED_LABEL},
-    plan::{Inspected, Outcome, Precondition, Refusal, Step},
     reason::Reason,
+    reconcile::namespace::{Inspected, Outcome, Precondition, Refusal, Step},
 };
 use serde_json::{Value, json};
 

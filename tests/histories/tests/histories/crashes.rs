@@ -1,4 +1,4 @@
-//! Property tests of `nsclass_shared::plan` with random histories. A small model of a cluster executes the steps, loses
+//! Property tests of `nsclass_shared::reconcile::namespace` with random histories. A small model of a cluster executes the steps, loses
 //! responses, and interrupts passes. The suites in `tests/` use a real server.
 
 use std::collections::BTreeSet;
@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use crate::one_namespace::{Event, GRANTS, RESTRICTION, World};
 use nsclass_shared::{
     api::OnDelete,
-    plan::{Outcome, Requeue, Step},
+    reconcile::namespace::{Outcome, Requeue, Step},
     scope::Verdict,
 };
 use proptest::{

@@ -9,14 +9,15 @@ use nsclass_histories::{
 };
 use nsclass_shared::{
     api::{BindingStatus, Drift, Host, NamespaceClassBinding, OnDelete, OptOutDelay},
+    catalog::ClassFacts,
     class::{ItemSettings, rank::Rank},
     config::NamespaceFinalizer,
     identity::ObjectIdentity,
-    plan::{
-        ClassFacts, ClassState, Cluster, Confirmation, Coverage, Desired, Held, Intent, NamespaceFacts, NamespaceState,
-        Observed, Outcome, Progress, Refusal, Rendering, Requeue, Step, Suspect, Waiting, intent, marks, reconcile,
-    },
     reason::Reason,
+    reconcile::namespace::{
+        ClassState, Cluster, Confirmation, Coverage, Desired, Held, Intent, NamespaceFacts, NamespaceState, Observed,
+        Outcome, Progress, Refusal, Rendering, Requeue, Step, Suspect, Waiting, intent, marks, reconcile,
+    },
     scope::Verdict,
 };
 use proptest::prelude::*;

@@ -17,7 +17,7 @@ use nsclass_histories::{
 use nsclass_needs::size;
 use nsclass_shared::{
     api::{FullClassStatus, Host, Promotion, get_condition},
-    plan::Requeue,
+    reconcile::namespace::Requeue,
 };
 use proptest::{prelude::*, sample::select};
 use serde_json::{Value, json};

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fs};
 
 use anyhow::{Context, Result, bail, ensure};
 use kube::core::Status;
-use nsclass_shared::{api_error::ApiError, plan::Refusal, reason::Reason};
+use nsclass_shared::{api_error::ApiError, reason::Reason, reconcile::namespace::Refusal};
 
 use crate::api::answers::row::{Row, RowAsked};
 

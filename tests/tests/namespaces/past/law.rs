@@ -11,7 +11,7 @@ use kube::{
 };
 use nsclass_shared::{
     names::{EXCEPT_ANNOTATION, FIELD_MANAGER, MANAGED_LABEL},
-    plan::{content::content, fields::merge_patch},
+    reconcile::namespace::{content::content, fields::merge_patch},
 };
 use nsclass_testkit::{
     ControlPlane, Identity, Operator, OperatorOptions, ScratchDir, World, assets, eventually, helm::Helm,

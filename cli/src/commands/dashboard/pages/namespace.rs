@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Event;
 use maud::{Markup, html};
-use nsclass_shared::{class::inputs::InputValue, plan::Failure};
+use nsclass_shared::{class::inputs::InputValue, reconcile::namespace::Failure};
 
 use super::{
     super::{

@@ -11,7 +11,7 @@ use nsclass_shared::{
     class::path::{FieldPath, Step},
     identity::GroupKind,
     names::FOR_EACH_ANNOTATION,
-    plan::content::content,
+    reconcile::namespace::content::content,
 };
 use serde_json::{Value, json};
 

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
-use nsclass_shared::{names::NAMESPACE_NAME_LABEL, plan::content::content};
+use nsclass_shared::{names::NAMESPACE_NAME_LABEL, reconcile::namespace::content::content};
 use serde::Serialize;
 
 use super::{

@@ -12,7 +12,7 @@ use nsclass_shared::{
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names::{CLASS_LABEL, EXCEPT_ANNOTATION},
-    plan::ClassState,
+    reconcile::namespace::ClassState,
 };
 use serde_json::{Value, json};
 

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, HashMap};
 
 use kube::ResourceExt;
 use nsclass_shared::{
+    catalog::is_suspended,
     claims::{Home, Usage, is_home},
     names::HOME_LABEL,
-    plan::is_suspended,
     scope::WatchedNamespace,
 };
 

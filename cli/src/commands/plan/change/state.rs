@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use nsclass_shared::{identity::ObjectIdentity, plan::is_role_binding};
+use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding};
 use serde_json::{Value, json};
 
 use crate::{guardrails::Objects, preview::simulation::Change};

@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
 use nsclass_shared::{
+    catalog::{Catalog, ParsedClass},
     class::CompiledClass,
     scope::WatchedNamespace,
     text::{few, first_few},
-    wanted::{Catalog, ParsedClass},
 };
 
 use crate::{

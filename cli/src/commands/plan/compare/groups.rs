@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use nsclass_shared::{
-    plan::pace::{AT_ONCE, WINDOW, rate},
+    reconcile::namespace::pace::{AT_ONCE, WINDOW, rate},
     scope::WatchedNamespace,
     text::first_few,
 };

@@ -18,9 +18,8 @@ use nsclass_shared::{
     class::{CompiledItem, rank::Rank},
     identity::ObjectIdentity,
     names::{FROM_ANNOTATION, RENDERED_ANNOTATION},
-    plan::{ClassState, Decision, Exceptions, is_role_binding},
+    reconcile::namespace::{ClassState, Decision, Exceptions, Version, is_role_binding},
     scope::WatchedNamespace,
-    wanted::Version,
 };
 use serde_json::{Value, json};
 use similar::TextDiff;

@@ -15,9 +15,8 @@ use kube::ResourceExt;
 use nsclass_shared::{
     api::{Adoption, Drift, InventoryEntry, NamespaceClassBinding},
     identity::ObjectIdentity,
-    plan::{Exceptions, is_role_binding},
+    reconcile::namespace::{Exceptions, is_role_binding, suspension},
     scope::WatchedNamespace,
-    wanted::suspension,
 };
 
 use super::groups::Groups;

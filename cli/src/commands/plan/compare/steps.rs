@@ -9,11 +9,11 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{ClassStatus, Revision, Rollout},
-    class_pass::status::NamespaceSummary,
+    catalog::{Catalog, spec_of_revision},
+    reconcile::class::status::NamespaceSummary,
     rollout::RolloutState,
     scope::Selector,
     text::counted,
-    wanted::{Catalog, spec_of_revision},
 };
 
 use crate::{

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::ClassStatus,
+    catalog::{Catalog, is_suspended},
     claims::Life,
     names::{HOME_LABEL, SUSPEND_ANNOTATION},
-    plan::is_suspended,
+    reconcile::namespace::suspension,
     scope::WatchedNamespace,
-    wanted::{Catalog, suspension},
 };
 
 use super::compare;

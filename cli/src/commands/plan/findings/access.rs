@@ -2,7 +2,7 @@
 
 use std::{cell::LazyCell, collections::BTreeMap, sync::Arc};
 
-use nsclass_shared::{identity::ObjectIdentity, plan::is_role_binding};
+use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding};
 use serde::Serialize;
 use serde_json::Value;
 

@@ -7,8 +7,8 @@ use kube::ResourceExt;
 use nsclass_shared::{
     api::{InventoryEntry, NamespaceClassBinding},
     identity::ObjectIdentity,
+    reconcile::namespace::Version,
     scope::WatchedNamespace,
-    wanted::Version,
 };
 use serde_json::Value;
 

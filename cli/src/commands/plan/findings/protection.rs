@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
-use nsclass_shared::{identity::ObjectIdentity, plan::is_role_binding, scope::WatchedNamespace};
+use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding, scope::WatchedNamespace};
 use serde::Serialize;
 
 use super::{

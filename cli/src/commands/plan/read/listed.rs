@@ -7,7 +7,8 @@ use kube::{
     api::{ApiResource, DynamicObject, GroupVersionKind, ObjectList},
 };
 use nsclass_shared::{
-    class::rights::RBAC_GROUP, identity::ObjectIdentity, plan::is_role_binding, runtime::sentence, text::first_few,
+    class::rights::RBAC_GROUP, identity::ObjectIdentity, reconcile::namespace::is_role_binding, runtime::sentence,
+    text::first_few,
 };
 use serde_json::json;
 

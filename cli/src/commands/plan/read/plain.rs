@@ -6,7 +6,7 @@ use std::{
 };
 
 use kube::ResourceExt;
-use nsclass_shared::{identity::ObjectIdentity, plan::is_role_binding, text::first_few};
+use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding, text::first_few};
 use serde_json::Value;
 
 use super::sides::Sides;

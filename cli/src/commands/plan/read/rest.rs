@@ -10,10 +10,10 @@ use kube::{
 };
 use nsclass_shared::{
     api::{Host, NamespaceClassBinding},
+    catalog::Catalog,
     names::SUSPEND_ANNOTATION,
-    plan::with_fields,
+    reconcile::namespace::with_fields,
     scope::WatchedNamespace,
-    wanted::Catalog,
 };
 use serde_json::{Value, json};
 

@@ -17,7 +17,7 @@ use nsclass_shared::{
     api_error::Action,
     json::ApplyBody,
     names::{DOMAIN, FIELD_MANAGER},
-    plan::{
+    reconcile::namespace::{
         ClassState, Desired, ObjectRef, Observed, Outcome,
         content::{content, correction},
         fields::merge_patch,

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use kube::{Client, ResourceExt};
-use nsclass_shared::{identity::ObjectIdentity, runtime::sentence, wanted::Catalog};
+use nsclass_shared::{catalog::Catalog, identity::ObjectIdentity, runtime::sentence};
 
 use super::{
     counts,

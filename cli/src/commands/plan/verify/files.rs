@@ -4,7 +4,7 @@ use futures::FutureExt;
 use nsclass_shared::{
     class::ReadClass,
     identity::{Gvk, ObjectIdentity},
-    plan::is_role_binding,
+    reconcile::namespace::is_role_binding,
 };
 
 use super::{counts, new_rights, unknown};

@@ -10,8 +10,8 @@ use nsclass_shared::{
     class::rights::{RBAC_GROUP, Verb, grant::Spelled, own::AGGREGATE_LABEL},
     config::Config,
     names::GROUP,
-    plan::Refusal,
     reason::Reason,
+    reconcile::namespace::Refusal,
 };
 use serde::Deserialize;
 use serde_json::Value;

@@ -11,7 +11,7 @@ use nsclass_shared::{
     identity::ObjectIdentity,
     json::ApplyBody,
     names::{FIELD_MANAGER, MANAGED_LABEL},
-    plan::{
+    reconcile::namespace::{
         Transfer,
         content::{content, correction},
         has_pull_secrets, with_pull_secrets,

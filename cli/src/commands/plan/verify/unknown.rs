@@ -6,12 +6,12 @@ use clap::ValueEnum;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::{conditions, get_condition},
+    catalog::Catalog,
     claims::is_home,
     class::{CompiledItem, ReadClass},
     names::{SELECTED_ANNOTATION, WHEN_ANNOTATION},
     scope::{Selector, WatchedNamespace},
     text::first_few,
-    wanted::Catalog,
 };
 use serde_json::Value;
 

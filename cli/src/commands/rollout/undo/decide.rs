@@ -9,7 +9,7 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject};
 use nsclass_shared::{
     api::{Revision, v1alpha1::NamespaceClass},
-    wanted::Catalog,
+    catalog::Catalog,
 };
 use serde_json::Value;
 

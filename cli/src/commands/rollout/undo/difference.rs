@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_shared::{
+    catalog::spec_of_revision,
     class::outline::{GivenRole, ItemOutline, Outline},
-    wanted::spec_of_revision,
 };
 use serde_json::{Value, json};
 

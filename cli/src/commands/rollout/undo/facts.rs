@@ -6,8 +6,8 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Client, ResourceExt};
 use nsclass_shared::{
+    catalog::{Catalog, spec_of_revision},
     runtime::sentence,
-    wanted::{Catalog, spec_of_revision},
 };
 use serde_json::Value;
 

@@ -24,12 +24,12 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::{FullClassStatus, Revision},
+    catalog::Catalog,
     names::UNFINISHED_ANNOTATION,
     rollout::{
         latest::BecameLatest,
         undo::{UndoMark, restored_revision, revision_to_restore},
     },
-    wanted::Catalog,
 };
 use serde_json::Value;
 

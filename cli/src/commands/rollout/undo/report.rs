@@ -10,10 +10,9 @@ use jiff::{SignedDuration, Timestamp};
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::{ClassStatus, FullClassStatus, Revision},
-    plan::is_suspended,
+    catalog::{Catalog, is_suspended},
     rollout::promote_command,
     text::counted,
-    wanted::Catalog,
 };
 
 use super::{

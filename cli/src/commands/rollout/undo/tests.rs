@@ -10,7 +10,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use kube::ResourceExt;
 use nsclass_histories::{model::NAMESPACES, operator::Operator};
-use nsclass_shared::{api::Revision, plan::Requeue, wanted::Catalog};
+use nsclass_shared::{api::Revision, catalog::Catalog, reconcile::namespace::Requeue};
 use serde_json::Value;
 
 use super::{

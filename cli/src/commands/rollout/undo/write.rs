@@ -7,9 +7,9 @@ use kube::{
 };
 use nsclass_shared::{
     api::Revision,
+    catalog::spec_of_revision,
     names::{RESTORED_ANNOTATION, TAKEN_BACK_ANNOTATION, UNDO_ANNOTATION},
     rollout::undo::UndoMark,
-    wanted::spec_of_revision,
 };
 use serde_json::Value;
 

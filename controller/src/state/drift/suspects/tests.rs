@@ -1,8 +1,8 @@
 use std::time::Duration;
 
 use nsclass_shared::{
-    plan::{Failure, Repair, Requeue},
     reason::Reason,
+    reconcile::namespace::{Failure, Repair, Requeue},
 };
 
 use super::{super::object_state::Metadata, *};

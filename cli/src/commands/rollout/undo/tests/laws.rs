@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_histories::{Law, Suite, check_premises, model::NAMESPACES, play_random};
-use nsclass_shared::{api::Revision, wanted::Catalog};
+use nsclass_shared::{api::Revision, catalog::Catalog};
 use proptest::{prelude::*, sample::select};
 use serde_json::Value;
 

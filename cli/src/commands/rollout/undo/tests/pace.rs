@@ -5,7 +5,7 @@ use nsclass_histories::{
     model::{CLASS, Item, NAMESPACES, SUSPEND},
     operator::Operator,
 };
-use nsclass_shared::{api::Host, names::POD_SECURITY_LABEL, wanted::Catalog};
+use nsclass_shared::{api::Host, catalog::Catalog, names::POD_SECURITY_LABEL};
 use serde_json::{Value, json};
 
 use Item::{Data, Level, Map, Policy, Quota};

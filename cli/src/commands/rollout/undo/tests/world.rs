@@ -9,8 +9,8 @@ use nsclass_histories::{
 };
 use nsclass_shared::{
     api::{FullClassStatus, Host, Promotion, Revision},
+    catalog::{Catalog, spec_of_revision},
     identity::{GroupKind, ObjectIdentity},
-    wanted::{Catalog, spec_of_revision},
 };
 use serde_json::{Value, json};
 

@@ -1,8 +1,0 @@
-//! What a pass begins with. All of it is read before the first request.
-
-pub(crate) mod exceptions;
-pub(crate) mod intent;
-pub(crate) mod observed;
-pub(crate) mod rebuild;
-pub(crate) mod rendering;
-pub(crate) mod situation;

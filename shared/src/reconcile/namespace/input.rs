@@ -1,0 +1,15 @@
+//! What a pass begins with. All of it is read before the first request.
+
+pub(crate) mod basis;
+pub(crate) mod exceptions;
+pub(crate) mod intent;
+pub(crate) mod observed;
+pub(crate) mod own;
+pub(crate) mod rebuild;
+mod records;
+pub(crate) mod rendering;
+pub(crate) mod situation;
+mod slips;
+mod undone;
+pub(crate) mod version;
+pub(crate) mod wanted;

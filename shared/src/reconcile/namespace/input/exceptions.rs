@@ -1,0 +1,119 @@
+//! Objects that a class does not manage in one namespace (class.md C77).
+//!
+//! An exception is taken out of the rendering before anything is planned, so it is neither applied nor repaired.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use crate::{
+    api::Adoption,
+    class::exception::{entries, names},
+    identity::{GroupKind, ObjectIdentity},
+    names::HOME_LABEL,
+    reconcile::namespace::{
+        ClassState, Rendering, Situation,
+        record::exceptions::{names_object, released},
+    },
+};
+
+/// The annotation `nsclass.io/except` of a namespace.
+#[derive(Clone, Debug, Default)]
+pub struct Exceptions {
+    /// Each has the form `KIND/NAME` or `KIND.GROUP/NAME`.
+    pub(crate) entries: BTreeSet<String>,
+    /// Whether a claim has created the namespace. Its exceptions are then ignored.
+    pub(crate) is_claimed: bool,
+    /// The name of the namespace. An exception does not reach into another namespace, whose own binding decides who may
+    /// unlock an object there.
+    namespace: String,
+}
+
+impl Exceptions {
+    /// Reads them from the metadata of a namespace.
+    pub fn of(labels: &BTreeMap<String, String>, annotations: &BTreeMap<String, String>) -> Self {
+        let entries = entries(annotations).map(str::to_owned).collect();
+        Self { entries, is_claimed: labels.contains_key(HOME_LABEL), namespace: String::new() }
+    }
+
+    /// Whether this object is an exception.
+    pub fn covers(&self, kind: &GroupKind, name: &str) -> bool {
+        !self.is_claimed && self.entries.iter().any(|entry| names(entry, kind, name))
+    }
+
+    pub(crate) fn covers_object(&self, object: &ObjectIdentity) -> bool {
+        !self.entries.is_empty()
+            && object.elsewhere(&self.namespace).is_none()
+            && self.covers(&object.group_kind(), &object.name)
+    }
+}
+
+impl Situation {
+    /// Takes the exceptions out of what the namespace should have.
+    pub(crate) fn except(&mut self, mut exceptions: Exceptions) {
+        exceptions.namespace.clone_from(&self.observed.name);
+        let binding = self.observed.binding.clone();
+        let mut released = released(binding.as_ref().and_then(|binding| binding.status.as_ref())).peekable();
+        let has_exceptions = !exceptions.entries.is_empty() || released.peek().is_some();
+
+        if let Some((_, ClassState::Accepted(_, rendering))) = &mut self.observed.requested
+            && has_exceptions
+        {
+            let Rendering { desired, waiting, left_out, account, excepted, .. } = Arc::make_mut(rendering);
+            // Returns whether the object stays in the rendering. If not, it is recorded in `excepted`.
+            let mut keep_or_record = |kind: GroupKind, name: &str| {
+                let is_excepted = exceptions.covers(&kind, name);
+                if is_excepted {
+                    excepted.push((kind, name.to_owned()));
+                }
+                !is_excepted
+            };
+
+            desired.retain(|object| {
+                object.is_elsewhere() || keep_or_record(object.identity.group_kind(), &object.identity.name)
+            });
+            account.take_if(|object| !keep_or_record(object.identity.group_kind(), &object.identity.name));
+
+            let inventory = binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory);
+            let elsewhere = inventory.filter(|entry| entry.is_elsewhere());
+            for items in [waiting, left_out] {
+                items.retain(|item| {
+                    elsewhere.clone().any(|entry| item.is_named(&entry.identity()))
+                        || item.name.as_ref().is_none_or(|name| keep_or_record(item.kind.clone(), name))
+                });
+            }
+
+            if let Some(account) = account
+                && released.any(|entry| names_object(entry, &account.identity))
+            {
+                account.settings.adoption = Adoption::Adopt;
+            }
+        }
+
+        self.exceptions = exceptions;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::names::EXCEPT_ANNOTATION;
+
+    #[test]
+    fn c77_an_exception_names_kind_and_name_and_has_no_effect_in_a_claimed_namespace() {
+        let policy = GroupKind { group: "networking.k8s.io".into(), kind: "NetworkPolicy".into() };
+        let covers = |labels: &BTreeMap<String, String>, text: &str| {
+            Exceptions::of(labels, &[(EXCEPT_ANNOTATION.to_owned(), text.to_owned())].into()).covers(&policy, "a.b")
+        };
+        for text in ["NetworkPolicy/a.b", "Role/x,\n networkpolicy/a.b ,", "NetworkPolicy.networking.k8s.io/a.b"] {
+            assert!(covers(&BTreeMap::new(), text), "{text}");
+            assert!(!covers(&[(HOME_LABEL.to_owned(), "web".to_owned())].into(), text), "{text}");
+        }
+        for text in
+            ["", "a.b", "NetworkPolicy", "NetworkPolicy/*", "NetworkPolicy/A.b", "NetworkPolicy.example.com/a.b"]
+        {
+            assert!(!covers(&BTreeMap::new(), text), "{text}");
+        }
+    }
+}

@@ -1,0 +1,210 @@
+//! Prepares rendered objects for a pass: checks the policy again, and adds marks and hashes.
+//!
+//! *Marks* are the labels and annotations that identify an object as ours. An object that can be applied becomes
+//! [`Desired`]. Any other item becomes [`Waiting`], where `last` is the manifest that its existing object should keep.
+
+use std::sync::Arc;
+
+use base64::{Engine, engine::general_purpose::STANDARD};
+use serde_json::{Map, Value};
+
+use crate::{
+    api::{Drift, Host, Immutable, OnDelete},
+    class::{
+        finding::{sentences, summary},
+        policy::Policy,
+        rank::Rank,
+        render::{Rendered, RenderedObject, Withheld},
+    },
+    identity::ObjectIdentity,
+    kinds::Scope,
+    names,
+    reason::Reason,
+    reconcile::namespace::{Desired, Rendering, UNREACHABLE, Waiting, live::host, marks, marks::Owner},
+    text::hash_of_text,
+};
+
+/// The most bytes of the message about the elements that are left out of one object.
+const MAX_LEFT_OUT: usize = 1000;
+
+/// A class as rendered for a namespace. Items that the policy denies are handled like items that cannot be rendered
+/// (class.md C23).
+pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rendering {
+    let Rendered { values, revoked, unnamed_grants, objects, withheld, left_out, .. } = rendered;
+    let left_out = left_out.into_iter().map(|grant| {
+        let message = format!("left out of the object: {}", summary(&grant.findings, MAX_LEFT_OUT));
+        new_waiting(grant.gvk.group_kind(), grant.name, Reason::RenderFailed, message)
+    });
+    let mut rendering =
+        Rendering { values, revoked, unnamed_grants, left_out: left_out.collect(), ..Rendering::default() };
+
+    for object in objects {
+        add_object(&mut rendering, object, policy, owner);
+    }
+    for item in withheld {
+        rendering.waiting.push(waiting_item(item, policy, owner));
+    }
+    rendering
+}
+
+/// Adds an object as desired, as the default account, or as waiting if it cannot be applied.
+fn add_object(rendering: &mut Rendering, object: RenderedObject, policy: &Policy, owner: &Owner<'_>) {
+    let denial = object.denial(policy);
+    let kind = object.gvk.group_kind();
+    let name = object.name.clone();
+    let scope = object.scope;
+    let gvk = object.gvk.clone();
+    // Its hash shows whether an object that cannot be reached is still right.
+    let unreachable = (scope == Scope::Unreachable).then(|| in_namespace(object.clone(), owner.namespace));
+    let desired = marked(object, owner);
+
+    let (reason, message) = match (denial, desired) {
+        (None, Some(desired)) if Host::of(&desired.identity) == Some(Host::ServiceAccount) => {
+            let Err(why) = host::fields(Host::ServiceAccount, &desired.manifest) else {
+                rendering.account = Some(desired);
+                return;
+            };
+            (Reason::InvalidManifest, format!("{}: {why}", desired.identity.readable()))
+        }
+        (None, Some(desired)) => {
+            rendering.desired.push(desired);
+            return;
+        }
+        (Some(finding), last) => {
+            let waiting = Waiting { last, ..new_waiting(kind, Some(name), finding.reason, sentences(&[finding])) };
+            rendering.waiting.push(waiting);
+            return;
+        }
+        (None, None) if scope == Scope::NotServed => {
+            (Reason::KindNotFound, format!("{} {name}: the API server does not serve {gvk}", gvk.kind))
+        }
+        (None, None) => (Reason::KindUnreachable, format!("{} {name}: {UNREACHABLE}", gvk.kind)),
+    };
+
+    let last = unreachable.and_then(|object| marked(object, owner));
+    rendering.waiting.push(Waiting { last, ..new_waiting(kind, Some(name), reason, message) });
+}
+
+/// An item that could not be rendered, with its reason and its last object.
+fn waiting_item(mut item: Withheld, policy: &Policy, owner: &Owner<'_>) -> Waiting {
+    let denial = item.last.as_ref().and_then(|last| last.denial(policy));
+    let reason = denial.as_ref().or(item.findings.first()).map_or(Reason::RenderFailed, |finding| finding.reason);
+    // The condition and `explain` add the remedy of the reason.
+    for finding in &mut item.findings {
+        if finding.remedy == reason.remedy() {
+            finding.remedy.clear();
+        }
+    }
+
+    let waiting = new_waiting(item.gvk.group_kind(), item.name, reason, sentences(&item.findings));
+    let last = item.last.and_then(|last| marked(last, owner));
+    Waiting { withdrawn: item.withdrawn, last, ..waiting }
+}
+
+/// The objects of an earlier rendering (class.md C50). The policy is not checked, because objects of a kind that was
+/// denied since are kept, and must therefore still be repaired.
+pub fn as_last_applied(rendered: Rendered, owner: &Owner<'_>) -> Vec<Desired> {
+    rendered.objects.into_iter().filter_map(|object| marked(object, owner)).collect()
+}
+
+/// The object as it is if its kind is namespaced.
+fn in_namespace(mut object: RenderedObject, home: &str) -> RenderedObject {
+    let namespace = object.manifest["metadata"]["namespace"].as_str().unwrap_or(home).to_owned();
+    object.identity = Some(ObjectIdentity::new(&object.gvk.group_kind(), Some(&namespace), &object.name));
+    object.manifest["metadata"]["namespace"] = namespace.into();
+    object
+}
+
+fn new_waiting(kind: crate::identity::GroupKind, name: Option<String>, reason: Reason, message: String) -> Waiting {
+    Waiting { kind, name, reason, message, withdrawn: false, last: None }
+}
+
+/// The object with our marks, or nothing if it is unknown whether its kind is namespaced.
+pub(crate) fn marked(object: RenderedObject, owner: &Owner<'_>) -> Option<Desired> {
+    let identity = object.identity?;
+    let mut manifest = object.manifest;
+    if identity.group.is_empty() && identity.kind == "Secret" {
+        encode_string_data(&mut manifest);
+    }
+
+    let mut settings = object.settings;
+    match manifest["metadata"]["annotations"][names::ON_DELETE_ANNOTATION].as_str() {
+        Some("Orphan") => settings.on_delete = Some(OnDelete::Orphan),
+        Some("Delete") => settings.on_delete = Some(OnDelete::Delete),
+        _ => {}
+    }
+
+    if Host::of(&identity) == Some(Host::ServiceAccount) {
+        // An earlier release would delete an account with marks.
+        let version = object.gvk.version;
+        let hash = short_hash(&manifest);
+        return Some(Desired { identity, version, manifest: Arc::new(manifest), hash, settings, exact: false });
+    }
+
+    marks::mark(&mut manifest, &identity, owner, settings.drift);
+    let hash = short_hash(&manifest);
+    let annotations = manifest.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut);
+    let mut exact = Rank::of(&identity.group, &identity.kind).is_exact()
+        || (object.source.is_some() && settings.drift == Drift::Repair);
+    if let Some(annotations) = annotations {
+        annotations.insert(names::RENDERED_ANNOTATION.into(), Value::from(hash.clone()));
+        match annotations.get(names::EXACT_ANNOTATION).and_then(Value::as_str) {
+            Some("true") => exact = true,
+            Some("false") => exact = false,
+            _ => {}
+        }
+    }
+
+    if let Some(content) = object.content {
+        content.add_data(&mut manifest);
+        // The source has the data, so a copy can be recreated if a field is immutable.
+        settings.immutable = Immutable::Recreate;
+    }
+    Some(Desired { identity, version: object.gvk.version, manifest: Arc::new(manifest), hash, settings, exact })
+}
+
+/// Moves `stringData` of a Secret into `data`, as the API server does. Otherwise managedFields would contain only
+/// `stringData`, which stored Secrets do not have: changes of the keys would not be detected, and keys that are removed
+/// from the class would stay.
+fn encode_string_data(secret: &mut Value) {
+    let encode = |(key, text): (&String, &Value)| Some((key.clone(), Value::from(STANDARD.encode(text.as_str()?))));
+    let plain = secret.get("stringData").and_then(Value::as_object);
+    // The API server reports values that are not text.
+    let Some(encoded) = plain.and_then(|plain| plain.iter().map(encode).collect::<Option<Map<_, _>>>()) else { return };
+
+    let Some(secret) = secret.as_object_mut() else { return };
+    let data = secret.entry("data").or_insert_with(|| Map::new().into());
+    if let Some(data) = data.as_object_mut() {
+        data.extend(encoded);
+        secret.remove("stringData");
+    }
+}
+
+/// The first 64 bits of the SHA-256 of the JSON text, in hex. This detects changes but not attacks.
+pub fn short_hash(value: &Value) -> String {
+    // invariant: a value can always be written as JSON.
+    hash_of_text(&serde_json::to_string(value).unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn c34_string_data_of_a_secret_is_applied_as_data() {
+        let encoded = |mut secret: Value| {
+            encode_string_data(&mut secret);
+            secret
+        };
+        let secret = json!({ "data": { "a": "MA==", "b": "Mg==" }, "stringData": { "a": "1" } });
+        assert_eq!(encoded(secret), json!({ "data": { "a": "MQ==", "b": "Mg==" } }));
+        assert_eq!(encoded(json!({ "stringData": { "a": "1" } })), json!({ "data": { "a": "MQ==" } }));
+        for as_it_is in
+            [json!({ "type": "Opaque" }), json!({ "stringData": { "a": 1 } }), json!({ "stringData": {}, "data": 1 })]
+        {
+            assert_eq!(encoded(as_it_is.clone()), as_it_is);
+        }
+    }
+}

@@ -1,0 +1,411 @@
+//! What should this namespace have? The controller and every command get the answer here.
+//!
+//! ```text
+//! classes, revisions, namespace, binding ──Wanted::of──▶ Wanted ──situation──▶ Situation ──▶ reconcile
+//!                                                          └──▶ the caller looks up kinds and sources ──┘
+//! ```
+//! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A
+//! new feature of classes is an input here, and an event of the histories in `tests/histories`.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use jiff::Timestamp;
+use kube::ResourceExt;
+
+use super::{
+    own::OwnRevision,
+    records, slips, undone,
+    version::{self, History, Lookups, Target, Version},
+};
+use crate::{
+    api::NamespaceClassBinding,
+    catalog::{Catalog, class_of, is_deselected, is_suspended, successor},
+    class::{CompiledClass, inputs::BadValue, keys::withdrawn_keys, rank::Rank, template::Variable},
+    config::Settings,
+    names::{EXCEPT_ANNOTATION, HOME_LABEL, POD_SECURITY_LABEL},
+    reconcile::namespace::{
+        ClassState, Coverage, Exceptions, ItemFacts, NamespaceFacts, NamespaceState, Observed, Situation, Suspended,
+        Waiting, WaitingSwitch, allows_removals,
+    },
+    scope::{Verdict, WatchedNamespace},
+    text::first_few,
+};
+
+/// A namespace and its binding.
+#[derive(Clone, Copy, Debug)]
+pub struct Subject<'a> {
+    /// Its name.
+    pub name: &'a str,
+    /// `None` if it is proved to be gone.
+    pub namespace: Option<&'a WatchedNamespace>,
+    /// Whether it is in the scope, by the same version of its labels.
+    pub scope: Verdict,
+    /// Its binding.
+    pub binding: Option<&'a Arc<NamespaceClassBinding>>,
+    /// Whether some of its objects may need a repair.
+    pub has_suspects: bool,
+}
+
+/// The versions of classes that count for a namespace.
+pub struct Wanted<'a> {
+    catalog: &'a dyn Catalog,
+    settings: &'a Settings,
+    subject: Subject<'a>,
+    /// `None` if the namespace is not managed.
+    target: Option<Target<'a>>,
+    requested: Option<(&'a str, Version)>,
+    /// The class of the existing objects, if the namespace no longer requests it.
+    former_class: Option<ClassState>,
+    /// The last applied revision, if no class can be applied, or if a bad value can make its switch wait.
+    own: Option<OwnRevision>,
+    /// The revision that the namespace has, if an undo reverts it.
+    undone: Option<Version>,
+}
+
+/// The class that a namespace requests, as rendered for it.
+#[derive(Default)]
+struct RequestedClass {
+    /// The name and the state of the class. `None` if the namespace requests no class, or is not managed.
+    state: Option<(String, ClassState)>,
+    items: ItemFacts,
+    bad_values: Vec<BadValue>,
+    waiting_switch: Option<WaitingSwitch>,
+}
+
+impl<'a> Wanted<'a> {
+    /// Chooses the class and the revision.
+    ///
+    /// # Errors
+    /// That of `history`.
+    pub fn of<E>(
+        catalog: &'a dyn Catalog,
+        history: &History<'_, E>,
+        settings: &'a Settings,
+        subject: Subject<'a>,
+    ) -> Result<Self, E> {
+        let mut wanted = Self {
+            catalog,
+            settings,
+            subject,
+            target: None,
+            requested: None,
+            former_class: None,
+            own: None,
+            undone: None,
+        };
+        let is_managed = subject.scope == Verdict::InScope && !settings.is_reserved(subject.name);
+        if !is_managed {
+            return Ok(wanted);
+        }
+        let Some(namespace) = subject.namespace else { return Ok(wanted) };
+
+        let target = Target::of(namespace, subject.binding.map(Arc::as_ref));
+        let label = class_of(namespace);
+        wanted.target = Some(target);
+        if let Some(class) = label {
+            let version = Version::of(catalog, history, settings, class, target)?;
+            wanted.undone = undone::revision(catalog, history, settings, target, &version)?;
+            wanted.requested = Some((class, version));
+        }
+
+        wanted.former_class =
+            target.bound().filter(|bound| Some(*bound) != label).map(|bound| version::former_class(catalog, bound));
+        let may_wait = wanted.class().is_none_or(|class| wanted.former_class.is_some() && class.has_inputs());
+        if let Some(binding) = target.binding
+            && target.bound().is_some()
+            && may_wait
+        {
+            wanted.own = OwnRevision::of(catalog, history, settings, binding)?;
+        }
+        Ok(wanted)
+    }
+
+    /// The class that is rendered.
+    pub fn class(&self) -> Option<&CompiledClass<'static>> {
+        self.classes().next()
+    }
+
+    /// That class, during a switch the one that the namespace may have to keep, and during an undo the revision that it
+    /// has. [`Lookups`] must have their kinds and sources.
+    pub fn classes(&self) -> impl Iterator<Item = &CompiledClass<'static>> {
+        let requested = self.requested.as_ref().and_then(|(_, version)| version.class());
+        let undone = self.undone.as_ref().and_then(Version::class);
+        requested.into_iter().chain(self.own.as_ref().map(|own| &*own.class)).chain(undone)
+    }
+
+    /// Whether [`Lookups::annotations`] matters: the class uses an annotation, or the one before it did.
+    pub fn reads_annotations(&self) -> bool {
+        let mut recorded =
+            self.subject.binding.iter().flat_map(|binding| &binding.status).flat_map(|status| status.values.keys());
+        self.classes().any(CompiledClass::reads_annotations)
+            || (self.class().is_some()
+                && recorded.any(|key| matches!(Variable::parse(key), Ok(Variable::NamespaceAnnotation(_)))))
+    }
+
+    /// Renders with the labels that were read together with [`Lookups::annotations`], if the class has inputs. With
+    /// cached labels, a key that has just moved from an annotation to a label would seem absent, and give its default.
+    #[must_use]
+    pub fn with_labels(self, labels: &'a BTreeMap<String, String>) -> Self {
+        if !self.class().is_some_and(CompiledClass::has_inputs) {
+            return self;
+        }
+        Self { target: self.target.map(|target| Target { labels, ..target }), ..self }
+    }
+
+    /// Whether a class of the namespace is being deleted, so that [`Lookups::definition_is_going`] matters.
+    pub fn has_deleted_class(&self) -> bool {
+        matches!(self.former_class, Some(ClassState::Deleting(_)))
+            || self.requested.as_ref().is_some_and(|(_, version)| version.is_deleting())
+    }
+
+    /// The input of a pass. The caller adds what only it knows: drift, refusals, and the licence.
+    pub fn situation(&self, lookups: &Lookups<'_>, now: Timestamp) -> Situation {
+        let Self { catalog, settings, subject, target, .. } = *self;
+        let latest = self.latest();
+        let RequestedClass { state, items, bad_values, waiting_switch } =
+            self.render_requested(lookups, latest.as_deref());
+
+        // The namespace keeps its own revision while the requested class cannot be applied.
+        let applied_class = match &self.requested {
+            Some((_, version)) if waiting_switch.is_none() => version.class(),
+            _ => None,
+        };
+        let own_revision = if applied_class.is_none() { self.own.as_ref() } else { None };
+
+        let mut situation = Situation::from(self.observed(state, own_revision, lookups, now));
+        situation.home = subject.namespace.and_then(|namespace| namespace.labels().get(HOME_LABEL).cloned());
+        situation.guardrails_first = situation.home.is_some() || settings.config.controller.guardrails_first;
+        self.note_exceptions(&mut situation, lookups);
+
+        if let Some(target) = target {
+            self.note_records(&mut situation, target, lookups);
+            situation.has_pod_security = target.labels.contains_key(POD_SECURITY_LABEL);
+            if let Some(class) = applied_class.or(own_revision.map(|own| &*own.class)) {
+                self.note_key_problems(&mut situation, class, bad_values, target, lookups);
+            }
+        }
+
+        situation.items = items;
+        if let Some(own_revision) = own_revision {
+            self.note_own_access(&mut situation, own_revision, lookups, latest.as_deref());
+        }
+        self.note_edit(&mut situation);
+        situation.waiting_switch = waiting_switch;
+
+        if let Some(namespace) = subject.namespace {
+            if let Some((class, _)) = &self.requested {
+                situation.slips = slips::of(catalog, settings, class, namespace);
+            }
+            if self.former_class.is_none() {
+                situation.successor = successor(catalog, settings, namespace);
+            }
+        }
+        situation
+    }
+
+    fn render_requested(&self, lookups: &Lookups<'_>, latest: Option<&CompiledClass<'_>>) -> RequestedClass {
+        let (Some((name, version)), Some(target)) = (&self.requested, self.target) else {
+            return RequestedClass::default();
+        };
+        // The class name is empty, because the check reads only the keys of the namespace.
+        let today = target.variables(lookups, "");
+        let bad_values = version.class().map(|class| class.bad_values(&today)).unwrap_or_default();
+
+        if self.is_about_to_leave(name, version, lookups) {
+            // This state makes the namespace wait for the reconcile of its class.
+            let state = Some(((*name).to_owned(), ClassState::Unprotected));
+            return RequestedClass { state, bad_values, ..RequestedClass::default() };
+        }
+
+        let (mut state, items) = version.state_and_items(target, lookups, self.settings, latest);
+        let waiting_switch = self.waiting_switch(name, &state, &bad_values);
+        if let Some(WaitingSwitch { message, .. }) = &waiting_switch {
+            state = ClassState::Invalid(message.clone());
+        }
+        RequestedClass { state: Some(((*name).to_owned(), state)), items, bad_values, waiting_switch }
+    }
+
+    fn observed(
+        &self,
+        requested: Option<(String, ClassState)>,
+        own_revision: Option<&OwnRevision>,
+        lookups: &Lookups<'_>,
+        now: Timestamp,
+    ) -> Observed {
+        let Self { catalog, settings, subject, target, .. } = *self;
+        let protected = match (own_revision, target) {
+            (Some(own), Some(target)) if subject.has_suspects => target.as_recorded(&own.class, lookups, settings),
+            _ => Vec::new(),
+        };
+        let losing_class = subject.binding.and_then(|binding| catalog.get(binding.losing_class()));
+
+        Observed {
+            now,
+            name: subject.name.to_owned(),
+            instance: settings.config.instance.clone(),
+            namespace: subject
+                .namespace
+                .map_or(NamespaceState::Gone, |namespace| NamespaceState::Present(NamespaceFacts::of(namespace))),
+            scope: subject.scope,
+            reserved: settings.is_reserved(subject.name),
+            requested,
+            bound: self.former_class.as_ref().map(|state| lookups.unless_withdrawn(state)),
+            unlicensed: None,
+            suspended: subject
+                .namespace
+                .and_then(|namespace| suspension(catalog, namespace, subject.binding.map(Arc::as_ref))),
+            namespace_finalizer: settings.config.controller.namespace_finalizer,
+            mark_protected: settings.config.controller.mark_protected,
+            binding: subject.binding.cloned(),
+            suspects: BTreeMap::new(),
+            contested: BTreeMap::new(),
+            coverage: Coverage::default(),
+            unpaced: subject.namespace.is_some_and(|namespace| allows_removals(namespace.annotations(), now))
+                || losing_class.is_some_and(|class| allows_removals(class.annotations(), now)),
+            protected,
+            search: None,
+            refused: BTreeMap::new(),
+        }
+    }
+
+    fn note_exceptions(&self, situation: &mut Situation, lookups: &Lookups<'_>) {
+        let Some(namespace) = self.subject.namespace else { return };
+        // What was looked up is newer. Keys that changed together with an exception must not reach its object.
+        let is_looked_up = lookups.annotations.contains_key(EXCEPT_ANNOTATION);
+        let annotations = if is_looked_up { lookups.annotations } else { namespace.annotations() };
+        situation.except(Exceptions::of(namespace.labels(), annotations));
+    }
+
+    /// Adds what is known today about the objects and keys that the binding records.
+    fn note_records(&self, situation: &mut Situation, target: Target<'_>, lookups: &Lookups<'_>) {
+        let Self { catalog, settings, .. } = *self;
+        records::check_permits(situation, settings);
+        // Sources of copies and orphaned objects must not be deleted (class.md C51).
+        records::spare(situation, catalog, settings, target);
+        situation.undone =
+            self.undone.as_ref().and_then(|version| undone::contents(version, target, lookups, settings));
+        records::compare_keys(situation, settings, &target.variables(lookups, ""));
+    }
+
+    /// Adds what bad, missing and withdrawn keys mean for the items of `class`. `bad_values` are those of the requested
+    /// class, and take precedence.
+    fn note_key_problems(
+        &self,
+        situation: &mut Situation,
+        class: &CompiledClass<'_>,
+        bad_values: Vec<BadValue>,
+        target: Target<'_>,
+        lookups: &Lookups<'_>,
+    ) {
+        let today = target.variables(lookups, "");
+        situation.bad_values = if bad_values.is_empty() { class.bad_values(&today) } else { bad_values };
+        situation.note_failed_items(class, &today);
+
+        let annotations = self.subject.namespace.map(ResourceExt::annotations);
+        let withdrawn = annotations.into_iter().flat_map(withdrawn_keys).collect();
+        records::note_withdrawn_keys(situation, class, self.settings, &withdrawn, &today);
+        records::note_elsewhere(situation, class, self.settings, target, &today.in_class(class.name()));
+    }
+
+    /// Adds the access that the namespace's own revision gives. Its items replace those of the requested class.
+    fn note_own_access(
+        &self,
+        situation: &mut Situation,
+        own_revision: &OwnRevision,
+        lookups: &Lookups<'_>,
+        latest: Option<&CompiledClass<'_>>,
+    ) {
+        let Some(target) = self.target else { return };
+        situation.is_leaving_class = self.former_class.is_some() && self.requested.is_some();
+        let access = if situation.is_leaving_class {
+            own_revision.access_without_additions(target, lookups, self.settings, latest)
+        } else {
+            own_revision.access(target, lookups, self.settings, latest)
+        };
+
+        let (rendering, items) = access.unzip();
+        situation.own_access = rendering.map(Arc::new);
+        situation.items = items.unwrap_or_default();
+    }
+
+    /// Adds the class and its rollout history, which distinguish the failures of an edit from older failures.
+    fn note_edit(&self, situation: &mut Situation) {
+        let Some((name, Version::Whole(_, class))) = &self.requested else { return };
+        situation.class = Some(Arc::clone(class));
+
+        let Some(stored) = self.catalog.get(name) else { return };
+        let status = &stored.data["status"];
+        let recorded = |list: &str| serde_json::from_value(status["rolloutRecord"][list].clone()).unwrap_or_default();
+        situation.replaced_edits = recorded("replaced");
+        if let Ok(previous) = serde_json::from_value(status["rollout"]["previous"].clone()) {
+            situation.finished_revisions = Some([recorded("earlierRevisions"), vec![previous]].concat());
+        }
+    }
+
+    /// The latest revision of the requested class, if the namespace has inputs that it can judge differently.
+    ///
+    /// A key can be set for that revision before the rollout reaches the namespace. If an item then fails, such an
+    /// early value does not count as a changed key.
+    fn latest(&self) -> Option<Arc<CompiledClass<'static>>> {
+        let (name, _) = self.requested.as_ref()?;
+        if !self.classes().any(CompiledClass::has_inputs) {
+            return None;
+        }
+        let guarded = &self.settings.guarded;
+        self.catalog.composed(&*self.catalog.get(name)?, guarded).usable(guarded).ok().map(|(_, class)| class)
+    }
+
+    /// A namespace that has objects of one class gets another only with valid inputs. Otherwise it would lose its
+    /// grants, and get no new ones (class.md C50, rule 4).
+    fn waiting_switch(&self, class: &str, state: &ClassState, bad_values: &[BadValue]) -> Option<WaitingSwitch> {
+        let ClassState::Accepted(_, new) = state else { return None };
+        if self.former_class.is_none() || bad_values.is_empty() {
+            return None;
+        }
+        let binding = self.subject.binding?;
+        if binding.status.as_ref()?.is_empty() {
+            return None;
+        }
+
+        let old = &binding.spec.class_name;
+        let why = first_few(bad_values, "; ");
+        let message = format!(
+            "the switch to NamespaceClass {class} waits for valid inputs: {why}; the objects of NamespaceClass {old} stay meanwhile"
+        );
+        let is_guardrail = |item: &Waiting| Rank::of(&item.kind.group, &item.kind.kind) == Rank::Restriction;
+        Some(WaitingSwitch { message, lacks_guardrail: new.lacks_key(None) || new.waiting.iter().any(is_guardrail) })
+    }
+
+    /// Whether the class lets the namespace go as soon as its status says that this version is accepted. The namespace
+    /// then waits, or it would get an edit that is not meant for it (class.md C66).
+    fn is_about_to_leave(&self, class: &str, version: &Version, lookups: &Lookups<'_>) -> bool {
+        let Self { catalog, settings, subject, .. } = *self;
+        if !subject.namespace.is_some_and(|namespace| is_deselected(catalog, settings, namespace)) {
+            return false;
+        }
+        let Some(class) = catalog.get(class) else { return false };
+        if catalog.is_accepted(&class) {
+            return false;
+        }
+
+        let latest = catalog.composed(&class, &settings.guarded);
+        version.revision() == Some(latest.revision)
+            && latest.errors(settings, lookups.kinds).is_ok_and(|errors| errors.is_empty())
+    }
+}
+
+/// What is suspended: the namespace, a class that it requests or has objects of, or a class that one of them includes.
+pub fn suspension(
+    catalog: &dyn Catalog,
+    namespace: &WatchedNamespace,
+    binding: Option<&NamespaceClassBinding>,
+) -> Option<Suspended> {
+    if is_suspended(namespace.annotations()) {
+        return Some(Suspended::Namespace);
+    }
+    let of_binding =
+        binding.into_iter().flat_map(|binding| binding.waiting_classes().chain([binding.spec.class_name.as_str()]));
+    let mut classes: Vec<&str> = of_binding.chain(class_of(namespace)).collect();
+    classes.dedup();
+    classes.into_iter().find_map(|class| catalog.suspended_part(class)).map(Suspended::Class)
+}

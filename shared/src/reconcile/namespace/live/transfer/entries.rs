@@ -1,0 +1,140 @@
+//! The entries of `managedFields`, and changes to their fields. A *path* is a list of keys of `FieldsV1`.
+
+use serde_json::{Value, json};
+
+use crate::{
+    names::{DEPLOYING_MANAGERS, FIELD_MANAGER},
+    reconcile::namespace::live::fields::PathStep,
+};
+
+/// A field, and a manager that holds it.
+#[derive(Clone, Debug)]
+pub(super) struct HeldField {
+    pub(super) manager: String,
+    pub(super) path: Vec<String>,
+}
+
+impl HeldField {
+    pub(super) fn is_metadata(&self) -> bool {
+        self.path.first().is_some_and(|key| key == "f:metadata")
+    }
+
+    pub(super) fn readable(&self) -> String {
+        self.path.iter().map(|key| PathStep::parse(key).readable()).collect()
+    }
+}
+
+/// One entry, as the API server has sent it.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Entry(Value);
+
+impl Entry {
+    fn manager(&self) -> &str {
+        self.0["manager"].as_str().unwrap_or_default()
+    }
+
+    fn is_of_subresource(&self) -> bool {
+        self.0["subresource"].as_str().is_some_and(|name| !name.is_empty())
+    }
+
+    fn is_ours(&self) -> bool {
+        self.manager() == FIELD_MANAGER && self.0["operation"] == "Apply" && !self.is_of_subresource()
+    }
+
+    /// Whether its manager may still want the fields that it shares with us. An update only says who wrote a field
+    /// last, and a tool that deploys manifests is what a class replaces. Any other apply is a claim of its own.
+    pub(super) fn keeps_its_fields(&self) -> bool {
+        self.is_of_subresource() || !(self.0["operation"] == "Update" || DEPLOYING_MANAGERS.contains(&self.manager()))
+    }
+
+    /// What it has at a path.
+    pub(super) fn at(&self, path: &[String]) -> Option<&Value> {
+        path.iter().try_fold(self.0.get("fieldsV1")?, |fields, key| fields.get(key))
+    }
+
+    pub(super) fn holding(&self, path: &[String]) -> HeldField {
+        HeldField { manager: self.manager().to_owned(), path: path.to_vec() }
+    }
+
+    /// Replaces what it has at a path. With `None`, the parents go too if they have nothing else, because an empty map
+    /// would say that the entry holds the parent.
+    pub(super) fn set(&mut self, path: &[String], fields: Option<Value>) {
+        let all = set(self.0["fieldsV1"].take(), path, fields);
+        self.0["fieldsV1"] = all.unwrap_or_else(|| json!({}));
+    }
+}
+
+fn set(parent: Value, path: &[String], fields: Option<Value>) -> Option<Value> {
+    let Some((key, rest)) = path.split_first() else { return fields };
+    let Value::Object(mut children) = parent else { return set(json!({}), path, fields) };
+    if !children.contains_key(key) && fields.is_none() {
+        return Some(Value::Object(children));
+    }
+
+    let child = set(children.remove(key).unwrap_or_default(), rest, fields);
+    children.extend(child.map(|child| (key.clone(), child)));
+    (!children.is_empty()).then_some(Value::Object(children))
+}
+
+/// The entries of an object that we have applied.
+pub(super) struct Entries<'a> {
+    before: &'a [Value],
+    /// Where our entry is among them.
+    position: usize,
+    pub(super) ours: Entry,
+    pub(super) others: Vec<Entry>,
+}
+
+impl<'a> Entries<'a> {
+    /// `None` if we have no entry. An apply then removes nothing.
+    pub(super) fn of(live: &'a Value) -> Option<Self> {
+        let before = live["metadata"]["managedFields"].as_array()?;
+        if !before.iter().all(Value::is_object) {
+            return None;
+        }
+        let mut others: Vec<Entry> = before.iter().cloned().map(Entry).collect();
+        let position = others.iter().position(Entry::is_ours)?;
+        Some(Self { before, position, ours: others.remove(position), others })
+    }
+
+    /// The other entries that have something at a path.
+    pub(super) fn others_at(&self, path: &[String]) -> impl Iterator<Item = (&Entry, &Value)> {
+        self.others.iter().filter_map(|entry| Some((entry, entry.at(path)?)))
+    }
+
+    /// Makes a field ours alone, with all below it.
+    pub(super) fn take(&mut self, path: &[String]) {
+        for entry in &mut self.others {
+            entry.set(path, None);
+        }
+        if self.ours.at(path).is_none() {
+            self.ours.set(path, Some(json!({})));
+        }
+    }
+
+    /// The new `managedFields`, or `None` if nothing has changed.
+    pub(super) fn into_changed(self) -> Option<Vec<Value>> {
+        let mut entries: Vec<Value> = self.others.into_iter().map(|entry| entry.0).collect();
+        entries.insert(self.position, self.ours.0);
+        if entries == self.before {
+            return None;
+        }
+        entries.retain(|entry| entry["fieldsV1"] != json!({}));
+        Some(entries)
+    }
+}
+
+/// The fields below a field.
+pub(super) fn children(fields: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    fields.as_object().into_iter().flatten().filter(|(key, _)| *key != ".")
+}
+
+/// Whether the entry holds the field itself, and not only fields below it.
+pub(super) fn holds_itself(fields: &Value) -> bool {
+    fields.get(".").is_some() || children(fields).next().is_none()
+}
+
+/// A path that is one step longer.
+pub(super) fn below(path: &[String], key: &str) -> Vec<String> {
+    [path, &[key.to_owned()]].concat()
+}

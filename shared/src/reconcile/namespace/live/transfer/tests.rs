@@ -1,0 +1,214 @@
+use proptest::prelude::*;
+use serde_json::json;
+
+use super::*;
+use crate::{
+    names::{DRIFT_ANNOTATION, EXACT_ANNOTATION, FIELD_MANAGER},
+    reconcile::namespace::fields::paths,
+};
+
+/// Fields from paths such as `spec/containers/web=/image`, where `web=` is the element with that name.
+fn fields(paths: &[&str]) -> Value {
+    let mut fields = json!({});
+    for path in paths {
+        let mut node = &mut fields;
+        for step in path.split('/') {
+            let key = match step.strip_suffix('=') {
+                Some(name) => format!("k:{}", json!({ "name": name })),
+                None if step == "." => step.to_owned(),
+                None => format!("f:{step}"),
+            };
+            node = node.as_object_mut().unwrap().entry(key).or_insert(json!({}));
+        }
+    }
+    fields
+}
+
+fn entry(manager: &str, operation: &str, paths: &[&str]) -> Value {
+    json!({ "manager": manager, "operation": operation, "fieldsV1": fields(paths) })
+}
+
+fn ours(paths: &[&str]) -> Value {
+    entry(FIELD_MANAGER, "Apply", paths)
+}
+
+fn updated(paths: &[&str]) -> Value {
+    entry("velero", "Update", paths)
+}
+
+fn live(mut content: Value, entries: &[Value]) -> Value {
+    content["metadata"] = json!({ "uid": "u", "resourceVersion": "7", "managedFields": entries });
+    content
+}
+
+/// A manifest of a class with `drift: Repair`.
+fn repaired(mut content: Value) -> Value {
+    content["metadata"]["annotations"][DRIFT_ANNOTATION] = json!("Repair");
+    content
+}
+
+fn edit(entries: &[Value], content: Value) -> Transfer {
+    Transfer::for_edit(&live(json!({}), entries), &repaired(content))
+}
+
+fn entries_after(transfer: &Transfer) -> Option<Vec<Value>> {
+    transfer.patch()?["metadata"]["managedFields"].as_array().cloned()
+}
+
+#[test]
+fn c148_only_the_dropped_key_leaves_the_other_entry_and_the_patch_has_preconditions() {
+    let our_entry = ours(&["data/old", "data/kept"]);
+    let theirs = updated(&["data/.", "data/old", "data/kept", "data/mine"]);
+    let transfer = edit(&[theirs, our_entry.clone()], json!({ "data": { "kept": "1" } }));
+
+    let rest = [updated(&["data/.", "data/kept", "data/mine"]), our_entry];
+    let expected = json!({ "metadata": { "uid": "u", "resourceVersion": "7", "managedFields": rest } });
+    assert_eq!(transfer.patch(), Some(&expected));
+    assert_eq!(transfer.warning(), None);
+}
+
+#[test]
+fn c148_updates_and_deploying_tools_give_way_and_other_managers_keep_their_fields() {
+    let our_entry = ours(&["spec/replicas"]);
+    let applied = |manager| entry(manager, "Apply", &["spec/replicas"]);
+    let giving_way = DEPLOYING.map(applied).into_iter().chain([entry(FIELD_MANAGER, "Update", &["spec/replicas"])]);
+    for theirs in giving_way {
+        assert_eq!(entries_after(&edit(&[our_entry.clone(), theirs], json!({}))), Some(vec![our_entry.clone()]));
+    }
+
+    let mut scaled = entry("kubectl", "Update", &["spec/replicas"]);
+    scaled["subresource"] = json!("scale");
+    for (theirs, manager) in [(scaled, "kubectl"), (applied("autoscaler"), "autoscaler")] {
+        let transfer = edit(&[our_entry.clone(), theirs, applied("helm")], json!({}));
+        assert_eq!(transfer.patch(), None);
+        let warning = format!("what the class no longer sets stays, because \"{manager}\" holds .spec.replicas");
+        assert_eq!(transfer.warning(), Some(warning));
+    }
+}
+
+const DEPLOYING: [&str; 5] = ["kubectl", "helm", "kustomize-controller", "helm-controller", "argocd-controller"];
+
+#[test]
+fn c148_an_object_that_we_have_not_applied_loses_nothing() {
+    assert_eq!(edit(&[updated(&["data/old"])], json!({})).patch(), None);
+}
+
+#[test]
+fn c148_a_probe_goes_with_its_defaults_unless_the_class_leaves_drift_alone() {
+    let our_entry = ours(&["readinessProbe/httpGet/port"]);
+    let entries = [our_entry.clone(), updated(&["readinessProbe/httpGet/port", "readinessProbe/timeoutSeconds"])];
+    assert_eq!(entries_after(&edit(&entries, json!({}))), Some(vec![our_entry]));
+
+    let ignoring = Transfer::for_edit(&live(json!({}), &entries), &json!({}));
+    assert_eq!(ignoring.patch(), None);
+    assert!(ignoring.warning().unwrap().ends_with("\"velero\" holds .readinessProbe"));
+}
+
+#[test]
+fn c148_what_a_team_has_in_a_dropped_element_keeps_its_manager_until_the_apply() {
+    let our_entry = ours(&["containers/web=/.", "containers/web=/image"]);
+    let theirs = updated(&["containers/web=/.", "containers/web=/image", "containers/web=/env/MINE="]);
+    let transfer = edit(&[our_entry.clone(), theirs], json!({ "containers": [{ "name": "wbe" }] }));
+    assert_eq!(entries_after(&transfer), Some(vec![our_entry, updated(&["containers/web=/env/MINE="])]));
+}
+
+#[test]
+fn c148_an_element_stays_whole_if_another_manager_keeps_a_part() {
+    let whole = ["containers/proxy=/.", "containers/proxy=/image"];
+    let injector = entry("injector", "Apply", &["containers/proxy=/.", "containers/proxy=/args"]);
+    let transfer = edit(&[ours(&whole), updated(&whole), injector], json!({}));
+    assert_eq!(transfer.patch(), None);
+    assert!(transfer.warning().unwrap().ends_with(r#""injector" holds .containers[name="proxy"]"#));
+}
+
+#[test]
+fn c148_a_port_without_a_protocol_is_the_one_for_tcp() {
+    let ports = |protocols: &[&str]| {
+        let port = |protocol| (format!("k:{}", json!({ "port": 53, "protocol": protocol })), json!({}));
+        json!({ "f:ports": protocols.iter().map(port).collect::<serde_json::Map<_, _>>() })
+    };
+    let with = |mut entry: Value, protocols| {
+        entry["fieldsV1"] = ports(protocols);
+        entry
+    };
+    let both = &["TCP", "UDP"];
+    let transfer = edit(&[with(ours(&[]), both), with(updated(&[]), both)], json!({ "ports": [{ "port": 53 }] }));
+    assert_eq!(entries_after(&transfer).unwrap()[1]["fieldsV1"], ports(&["TCP"]));
+}
+
+#[test]
+fn c148_a_refused_patch_leaves_a_warning_and_for_an_exact_item_only_of_its_metadata() {
+    let shared = ["data/old", "metadata/labels/old"];
+    let entries = [ours(&shared), updated(&shared)];
+    let exact = json!({ "metadata": { "annotations": { EXACT_ANNOTATION: "true" } } });
+    for (content, held) in [(json!({}), "holds .data.old, .metadata.labels.old"), (exact, "holds .metadata.labels.old")]
+    {
+        let mut transfer = edit(&entries, content);
+        transfer.give_up();
+        assert!(transfer.warning().unwrap().ends_with(held), "{transfer:?}");
+    }
+}
+
+#[test]
+fn c148_a_rolling_update_goes_unless_another_manager_has_chosen_a_value() {
+    let manifest =
+        json!({ "apiVersion": "apps/v1", "kind": "Deployment", "spec": { "strategy": { "type": "Recreate" } } });
+    let surge = ["spec/strategy/rollingUpdate/maxSurge"];
+    for (value, theirs, goes) in [
+        ("25%", updated(&["spec/paused"]), true),
+        ("25%", updated(&surge), true),
+        ("50%", updated(&surge), false),
+        ("25%", entry("tuner", "Apply", &surge), false),
+    ] {
+        let content =
+            json!({ "spec": { "strategy": { "type": "RollingUpdate", "rollingUpdate": { "maxSurge": value } } } });
+        let transfer = Transfer::for_edit(&live(content, &[ours(&["spec/strategy/type"]), theirs]), &manifest);
+        let taken = ours(&["spec/strategy/type", "spec/strategy/rollingUpdate"]);
+        assert_eq!(entries_after(&transfer).map(|entries| entries[0].clone()), goes.then_some(taken), "{value}");
+    }
+}
+
+#[test]
+fn c149_a_repair_takes_only_what_is_in_the_place_of_a_field_of_the_class() {
+    let manifest = json!({ "readinessProbe": { "httpGet": {} }, "env": [{ "name": "A", "value": "1" }] });
+    let content = json!({
+        "readinessProbe": { "tcpSocket": { "port": 80 }, "timeoutSeconds": 5 },
+        "env": [{ "name": "MINE", "value": "1" }],
+    });
+    let additions = ["readinessProbe/timeoutSeconds", "env/MINE=/.", "env/MINE=/value"];
+    let theirs = updated(&[&additions[..], &["readinessProbe/tcpSocket/port"]].concat());
+
+    let transfer = Transfer::for_repair(&live(content, &[ours(&["image"]), theirs]), &manifest);
+    assert_eq!(entries_after(&transfer), Some(vec![ours(&["image", "readinessProbe/tcpSocket"]), updated(&additions)]));
+}
+
+/// Keys of maps, some of them nested.
+const KEYS: [&str; 6] = ["data/a", "data/b", "spec/x/a", "spec/x/b", "spec/y/z/a", "size"];
+
+fn some_keys() -> impl Strategy<Value = Vec<&'static str>> {
+    proptest::sample::subsequence(KEYS.to_vec(), 0..=KEYS.len())
+}
+
+proptest! {
+    #[test]
+    fn c148_an_entry_loses_exactly_the_dropped_keys(before in some_keys(), after in some_keys(), theirs in some_keys()) {
+        let mut manifest = json!({});
+        for key in &after {
+            *key.split('/').fold(&mut manifest, |map, name| &mut map[name]) = json!("1");
+        }
+        let our_entry = ours(&[&before[..], &["name"]].concat());
+        let entries = [our_entry.clone(), updated(&theirs)];
+        let transfer = edit(&entries, manifest);
+
+        let mut expected = theirs.clone();
+        expected.retain(|key| after.contains(key) || !before.contains(key));
+        let found = entries_after(&transfer).unwrap_or_else(|| entries.to_vec());
+        let their_fields = found.get(1).map(|entry| paths(&entry["fieldsV1"], usize::MAX));
+        prop_assert_eq!(their_fields.unwrap_or_default(), paths(&fields(&expected), usize::MAX));
+        prop_assert_eq!(&found[0], &our_entry);
+
+        // Only shared objects are read before an edit.
+        let is_shared = shares_fields(&our_entry["fieldsV1"], &fields(&theirs));
+        prop_assert_eq!(is_shared, theirs.iter().any(|key| before.contains(key)));
+    }
+}

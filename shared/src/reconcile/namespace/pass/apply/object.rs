@@ -1,0 +1,655 @@
+//! Creates, updates or repairs one object of a class (class.md C31, C33, C34).
+//!
+//! The work is a short series of *attempts*. The record of the object in the binding decides how the first attempt
+//! begins. An attempt succeeds, fails, or names the next attempt: for example a read, if a creation finds that the name
+//! is taken.
+//!
+//! An object is *ours* if it has our *marks* (labels and annotations). *Drift* is a change by another client. An
+//! *exact* object must not have fields that others added. *Guardrails* are network policies, quotas and limit ranges,
+//! and *grants* are roles and role bindings.
+
+mod role_binding;
+
+use serde_json::{Value, json};
+
+use crate::{
+    api::{Adoption, Drift, Immutable},
+    class::{rank::Rank, render::Fallback},
+    names::{ADOPT_FOR_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION},
+    reason::Reason,
+    reconcile::namespace::{
+        Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Purpose, Refusal, Step,
+        access::condition::Holders,
+        live::{drift, fields, role_binding::is_role_binding, stateful_set},
+        pass::{Pass, Stop, binding},
+        record::{
+            exceptions::{names_object, released},
+            object::State,
+        },
+    },
+    text::first_few,
+};
+
+/// If another client keeps changing or replacing the object, the next pass continues.
+const MAX_ATTEMPTS: u8 = 6;
+
+/// The result for an object that has not failed.
+#[derive(Debug)]
+pub(super) enum Applied {
+    Unchanged,
+    /// The object may differ, and is not repaired: not yet, or because its class ignores drift.
+    NotRepaired,
+    /// The object matches the class. `fields` is the hash of our entry in `managedFields`.
+    Written {
+        uid: String,
+        fields: String,
+    },
+}
+
+/// What the attempts have learned about the object, also if they fail.
+#[derive(Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
+pub(super) struct Findings {
+    /// The change by another client that was to be undone.
+    pub(super) drift: Option<String>,
+    pub(super) was_created: bool,
+    /// The live content was compared with the manifest.
+    pub(super) was_compared: bool,
+    /// The object existed, with our marks.
+    pub(super) was_ours: bool,
+    /// The role binding may have lost subjects or be gone, although its update has failed. The next pass must read the
+    /// role binding instead of trusting its record.
+    pub(super) was_reduced: bool,
+    /// The object was deleted, so that it can be created again.
+    pub(super) was_deleted: bool,
+    /// The UID for which an update was sent.
+    pub(super) updated_uid: Option<String>,
+    /// For a role binding: the subjects that keep a role which the manifest does not give them. `None` if these
+    /// subjects are unknown, and empty if there are none.
+    pub(super) holders: Option<Holders>,
+}
+
+/// How an attempt begins.
+enum Attempt {
+    Create,
+    /// Read the object to learn who owns it, and then update it.
+    Read,
+    /// Update the object with this UID.
+    Update(String),
+    /// Compare the object with the manifest, and repair drift.
+    Inspect,
+    /// Delete the object, so that a later attempt can create it.
+    Recreate,
+}
+
+/// Why an attempt ends without a result.
+enum Break {
+    /// Continue with the given attempt.
+    Retry(Attempt),
+    /// The object has failed. The pass goes on with the next object.
+    Fail(Refusal),
+    /// The whole pass ends.
+    Stop(Stop),
+}
+
+impl From<Stop> for Break {
+    fn from(stop: Stop) -> Self {
+        Self::Stop(stop)
+    }
+}
+
+/// The state that the attempts for one object share.
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
+struct Applier<'p, 'a, C> {
+    pass: &'p mut Pass<'a, C>,
+    desired: &'p Desired,
+    /// The record of the object before the first request.
+    recorded: State,
+    /// The item cannot be applied now, and its object is not known to exist. The object is updated if it turns out to
+    /// exist and to be ours, and is otherwise not created.
+    is_doubtful: bool,
+    /// Whether an unmanaged object of the same name may be taken over.
+    adopts: bool,
+    /// The live object was not managed, and is being taken over.
+    is_taking_over: bool,
+    /// Whether to take fields from other managers.
+    force: bool,
+    /// Others may have added fields and hidden that in `managedFields`.
+    is_suspect: bool,
+    /// Another object has the name of a guardrail, grant or copy of ours.
+    is_usurped: bool,
+    /// The object is a guardrail or grant with owner references. These are removed, because they could make the garbage
+    /// collector delete the object.
+    has_owners: bool,
+    findings: Findings,
+}
+
+/// Makes the object as `desired` says, with as few requests as its record allows.
+pub(super) async fn apply(
+    pass: &mut Pass<'_, impl Cluster>,
+    desired: &Desired,
+) -> Result<(Result<Applied, Refusal>, Findings), Stop> {
+    let observed = &pass.situation.observed;
+    let identity = &desired.identity;
+    // A suspect is an object that is due for a check for drift.
+    let suspect = observed.suspects.get(identity);
+    // Others could write the object while it was exempt from the class. Now it is taken back, whoever owns it.
+    let was_exception =
+        !desired.is_elsewhere() && released(observed.status()).any(|entry| names_object(entry, identity));
+    let recorded = pass.records.object(identity).map_or(State::New, |record| record.state.clone());
+
+    let mut attempt = match (&recorded, suspect) {
+        _ if pass.situation.only_reduces(identity) => Attempt::Read,
+        (State::New, _) if !was_exception => Attempt::Create,
+        (State::Applied { uid, hashes }, _) if hashes.manifest != desired.hash => Attempt::Update(uid.clone()),
+        (State::Applied { .. }, None) => return Ok((Ok(Applied::Unchanged), Findings::default())),
+        (State::Applied { .. }, Some(suspect)) if suspect.waits && desired.settings.drift == Drift::Repair => {
+            return Ok((Ok(Applied::NotRepaired), Findings::default()));
+        }
+        (State::Applied { .. }, Some(_)) => Attempt::Inspect,
+        _ => Attempt::Read,
+    };
+
+    let is_being_replaced = pass.records.object(identity).is_some_and(|record| record.extras.awaits_role);
+    let is_rendered = pass.intent().rendering().is_some_and(|class| class.has(identity));
+    let is_doubtful = recorded.uid().is_none() && !is_being_replaced && !is_rendered;
+    let mut applier = Applier {
+        pass,
+        desired,
+        recorded,
+        is_doubtful,
+        adopts: was_exception || desired.settings.adoption == Adoption::Adopt,
+        is_taking_over: false,
+        force: was_exception || desired.settings.drift == Drift::Repair,
+        is_suspect: was_exception || suspect.is_some_and(|suspect| suspect.seen),
+        is_usurped: was_exception && desired.owns_its_name(),
+        has_owners: false,
+        findings: Findings::default(),
+    };
+
+    for _ in 0..MAX_ATTEMPTS {
+        match applier.attempt(attempt).await {
+            Ok(result) => return Ok((Ok(result), applier.findings)),
+            Err(Break::Fail(refusal)) => return Ok((Err(refusal), applier.findings)),
+            Err(Break::Stop(stop)) => return Err(stop),
+            Err(Break::Retry(next)) => attempt = next,
+        }
+    }
+    let message = "another client keeps changing or replacing it".to_owned();
+    Ok((Err(Refusal { reason: Reason::ApplyFailed, message }), applier.findings))
+}
+
+impl<C: Cluster> Applier<'_, '_, C> {
+    async fn attempt(&mut self, attempt: Attempt) -> Result<Applied, Break> {
+        if let Some(refusal) = self.own_refusal() {
+            // The manifest is not sent, but a role binding may still have to lose subjects.
+            let next = self.after_failed_write(Outcome::Refused(refusal.clone())).await;
+            return Err(match next {
+                Break::Retry(_) => Break::Fail(refusal),
+                end => end,
+            });
+        }
+
+        let applied = match attempt {
+            Attempt::Create => self.create().await,
+            Attempt::Read => self.read_and_update().await,
+            Attempt::Update(uid) => self.update(uid).await,
+            Attempt::Inspect => self.repair().await,
+            Attempt::Recreate => self.delete_to_recreate().await,
+        }?;
+
+        if self.has_owners
+            && let Applied::Written { uid, .. } = &applied
+        {
+            self.has_owners = false;
+            self.remove_owner_references(uid).await?;
+        }
+        Ok(applied)
+    }
+
+    async fn remove_owner_references(&mut self, uid: &str) -> Result<(), Break> {
+        let patch = Step::patch(self.desired.reference(), uid, json!({ "metadata": { "ownerReferences": null } }));
+        match self.write(patch).await? {
+            Outcome::Done | Outcome::Applied { .. } => Ok(()),
+            Outcome::PreconditionFailed | Outcome::Read(None) => Err(Break::Retry(Attempt::Read)),
+            other => Err(Break::Fail(other.into_refusal())),
+        }
+    }
+
+    async fn create(&mut self) -> Result<Applied, Break> {
+        if self.is_doubtful {
+            return Ok(Applied::NotRepaired);
+        }
+        if self.pass.situation.is_leaving_class && self.desired.rank() == Rank::Grant {
+            return Err(Break::Fail(self.while_switch_waits("it is not created again")));
+        }
+
+        self.findings.updated_uid = None;
+        // Remove the old UID from the binding first. Otherwise the new object would not look like ours after a crash.
+        if let Some(record) = self.pass.records.object_mut(&self.desired.identity) {
+            let had_uid = record.state.forget_uid();
+            if had_uid {
+                binding::write_ahead(self.pass).await?;
+            }
+        }
+
+        match self.write(self.apply_step(Precondition::Absent)).await? {
+            Outcome::Applied { uid, fields, .. } => {
+                self.findings.was_created = true;
+                Ok(Applied::Written { uid, fields })
+            }
+            // The object may exist although its creation was refused.
+            other => Err(self.after_failed_write(other).await),
+        }
+    }
+
+    /// Updates the object if it is ours, or may become ours.
+    async fn read_and_update(&mut self) -> Result<Applied, Break> {
+        let live = self.read().await?;
+        if self.is_doubtful {
+            self.is_doubtful = false;
+            if self.ownership(&live) != Ownership::Ours {
+                return Ok(Applied::NotRepaired);
+            }
+        }
+
+        self.has_owners = self.has_unwanted_owners(&live);
+        if live.deleting_since.is_some() && is_role_binding(&self.desired.identity) && self.may_take(&live) {
+            self.reduce_deleted_role_binding(&live).await?;
+        }
+        ensure_not_being_deleted(&live)?;
+
+        match self.ownership(&live) {
+            Ownership::Ours => {
+                self.findings.was_ours = true;
+                if self.pass.situation.observed.binding.is_none() {
+                    self.pass.progress.report.lost = true;
+                }
+                if self.stays_as_restored(&live) {
+                    return Ok(Applied::Written { uid: live.uid, fields: String::new() });
+                }
+            }
+            Ownership::Foreign => {
+                self.prepare_takeover(&live)?;
+                self.is_taking_over = true;
+            }
+            Ownership::AnotherNamespaces => {
+                let whose = live.labels.get(OBJECT_NAMESPACE_LABEL).map_or("", String::as_str);
+                return Err(fail(Reason::NotOwned, format!("it already exists and belongs to namespace {whose:?}")));
+            }
+        }
+        self.update(live.uid).await
+    }
+
+    /// Whether the object comes from a backup and is accepted unchanged. That is the case if the class does not repair
+    /// drift, except for a grant whose access may have been withdrawn since the backup.
+    fn stays_as_restored(&self, live: &LiveObject) -> bool {
+        let is_restored = live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|uid| uid != self.namespace_uid());
+        let may_give_more = self.desired.rank() == Rank::Grant && self.pass.situation.has_changed_keys;
+        is_restored && !self.repairs() && !may_give_more
+    }
+
+    /// Prepares to overwrite an unmanaged object of the same name. Fails if the object may not be taken over.
+    fn prepare_takeover(&mut self, live: &LiveObject) -> Result<(), Break> {
+        // A tenant must not get the name by creating the object again faster than we do.
+        let was_recorded = self.recorded.uid().is_some() || self.recorded.hashes().is_some();
+        if was_recorded && self.desired.owns_its_name() && self.force {
+            self.is_usurped = true;
+            return Ok(());
+        }
+
+        // An object in another namespace needs an annotation that consents. Otherwise a user who chooses the name of a
+        // namespace could take any object there.
+        let home = &self.pass.situation.observed.name;
+        if self.desired.is_elsewhere() && live.annotations.get(ADOPT_FOR_ANNOTATION) != Some(home) {
+            let consent = format!("adoption also needs the annotation {ADOPT_FOR_ANNOTATION}={home} on it");
+            return Err(fail(Reason::NotOwned, format!("it already exists ({}); {consent}", live.held_by())));
+        }
+
+        if !self.adopts {
+            self.note_subjects_of_others(live);
+            return Err(fail(Reason::NotOwned, format!("it already exists ({})", live.held_by())));
+        }
+        self.force = true;
+        Ok(())
+    }
+
+    /// Sets our fields. If the object must be exact, then removes the fields that others added.
+    async fn update(&mut self, uid: String) -> Result<Applied, Break> {
+        let outcome = self.write(self.apply_step(Precondition::Uid(uid.clone()))).await?;
+        self.findings.updated_uid = Some(uid.clone());
+        let must_be_exact = self.desired.exact && self.repairs();
+        match outcome {
+            Outcome::Applied { uid, fields, extended } if must_be_exact && (extended || self.is_suspect) => {
+                self.replace(uid, fields).await
+            }
+            Outcome::Applied { uid, fields, .. } => Ok(Applied::Written { uid, fields }),
+            // The fields that others added must go in two more cases: they make a repair invalid even without what is in
+            // the place of our fields (class.md C149), or admission has changed our fields of an exact object.
+            Outcome::Refused(Refusal { reason, .. })
+                if (reason == Reason::InvalidManifest && self.findings.was_compared)
+                    || (reason == Reason::AdmissionChanged && must_be_exact) =>
+            {
+                self.replace(uid, self.recorded_fields()).await
+            }
+            Outcome::Refused(refusal) if refusal.reason == Reason::ApplyConflict && self.ignores() => {
+                self.update_the_rest(uid, refusal).await
+            }
+            other => Err(self.after_failed_write(other).await),
+        }
+    }
+
+    /// Sets only those of our fields that others have not changed.
+    async fn update_the_rest(&mut self, uid: String, conflict: Refusal) -> Result<Applied, Break> {
+        let taken = self.read().await?.taken(&self.desired.manifest);
+        if taken.is_empty() {
+            return Err(self.after_failed_write(Outcome::Refused(conflict)).await);
+        }
+
+        let mut rest = Value::clone(&self.desired.manifest);
+        for held in &taken {
+            fields::remove(&mut rest, &held.fields.read());
+        }
+        let step = Step::Apply {
+            object: self.desired.reference(),
+            manifest: rest.into(),
+            precondition: Precondition::Uid(uid),
+            force: false,
+        };
+        match self.write(step).await? {
+            Outcome::Applied { uid, fields, .. } => Ok(Applied::Written { uid, fields }),
+            other => Err(self.after_failed_write(other).await),
+        }
+    }
+
+    /// Makes the object equal to the manifest. An update follows unless our entry in `managedFields` then has the hash
+    /// `expected`.
+    async fn replace(&mut self, uid: String, expected: String) -> Result<Applied, Break> {
+        self.is_suspect = false;
+        let object = self.desired.reference();
+        let manifest = self.desired.manifest.clone();
+        match self.write(Step::Replace { object, uid, manifest }).await? {
+            Outcome::Applied { uid, fields, .. } if fields == expected => Ok(Applied::Written { uid, fields }),
+            Outcome::Applied { uid, .. } => Err(Break::Retry(Attempt::Update(uid))),
+            Outcome::Read(None) => Err(Break::Retry(Attempt::Create)),
+            other => Err(self.after_failed_write(other).await),
+        }
+    }
+
+    /// Decides how to go on after a failed write. A refused role binding first loses the access that it should not
+    /// give.
+    async fn after_failed_write(&mut self, outcome: Outcome) -> Break {
+        let Desired { identity, settings, .. } = self.desired;
+        let may_recreate =
+            (settings.immutable == Immutable::Recreate || self.is_usurped) && !identity.group_kind().holds_data();
+        match outcome {
+            Outcome::PreconditionFailed => Break::Retry(Attempt::Read),
+            Outcome::Refused(refusal) if is_role_binding(identity) => {
+                self.after_refused_role_binding(refusal).await.unwrap_or_else(Break::Stop)
+            }
+            Outcome::Refused(Refusal { reason: Reason::ImmutableField, .. }) if may_recreate => {
+                Break::Retry(Attempt::Recreate)
+            }
+            other => Break::Fail(other.into_refusal()),
+        }
+    }
+
+    /// Deletes an object that no update can correct. Always returns a [`Break`], because a later attempt creates the
+    /// object.
+    async fn delete_to_recreate(&mut self) -> Result<Applied, Break> {
+        let live = self.read().await?;
+        ensure_not_being_deleted(&live)?;
+        if !self.may_take(&live) {
+            self.note_subjects_of_others(&live);
+            if self.recorded.uid().is_some() {
+                let message = format!("its nsclass.io labels or annotations were removed ({})", live.held_by());
+                return Err(fail(Reason::NotOwned, message));
+            }
+            let message = "it differs in an immutable field, and adoption never deletes an object";
+            return Err(fail(Reason::ImmutableField, message.into()));
+        }
+        if self.desired.identity.group_kind().is_stateful_set()
+            && let Some(danger) = self.danger_to_claims(&live).await
+        {
+            let message = format!("it differs in an immutable field, and is not recreated, because {danger}");
+            return Err(fail(Reason::ImmutableField, message));
+        }
+
+        let next = self.delete(&live).await?;
+        Err(next)
+    }
+
+    /// Why the deletion of a `StatefulSet` could delete volume claims, if it could (class.md C48).
+    async fn danger_to_claims(&mut self, live: &LiveObject) -> Option<String> {
+        if stateful_set::deletes_claims(&live.whole) {
+            return Some("the retention policy Delete of the live object could delete its volume claims".to_owned());
+        }
+        if stateful_set::deletes_claims(&self.desired.manifest) {
+            return Some("the retention policy Delete of the item could delete its volume claims".to_owned());
+        }
+        if !stateful_set::may_still_own_claims(&live.whole) {
+            return None;
+        }
+        match self.pass.cluster.claims_owned_by(self.desired, &live.uid).await {
+            Ok(claims) if claims.is_empty() => None,
+            Ok(claims) => Some(format!("it still owns the volume claims {}", first_few(claims, ", "))),
+            Err(refusal) => Some(format!(
+                "the controller must list persistentvolumeclaims to see that it owns none, and cannot: {:.200}",
+                refusal.message
+            )),
+        }
+    }
+
+    /// Sends the deletion. Returns how to go on.
+    async fn delete(&mut self, live: &LiveObject) -> Result<Break, Stop> {
+        let step = Step::Delete { object: self.desired.reference(), uid: live.uid.clone() };
+        let outcome = self.pass.send_for(Purpose::Remove("an immutable field changes"), step).await?;
+        self.findings.was_deleted |= matches!(outcome, Outcome::Read(None) | Outcome::DeleteAccepted);
+        Ok(match outcome {
+            Outcome::Read(None) => Break::Retry(Attempt::Create),
+            Outcome::DeleteAccepted | Outcome::PreconditionFailed => Break::Retry(Attempt::Read),
+            other => Break::Fail(other.into_refusal()),
+        })
+    }
+
+    /// Looks for drift, and repairs it. The whole content is compared, because a client that can change the content can
+    /// also forge the metadata.
+    async fn repair(&mut self) -> Result<Applied, Break> {
+        let object = self.desired.reference();
+        let Desired { manifest, exact, .. } = self.desired;
+        let inspect = Step::Inspect { object, manifest: manifest.clone(), exact: *exact, marks: self.force };
+        let inspected = match self.pass.send(inspect).await? {
+            Outcome::Inspected(inspected) => Some(*inspected),
+            Outcome::Read(None) => None,
+            Outcome::PreconditionFailed => return Err(Break::Retry(Attempt::Inspect)),
+            other => return Err(Break::Fail(other.into_refusal())),
+        };
+        self.findings.was_compared = true;
+        if let Some(inspected) = inspected {
+            return self.undo_difference(inspected).await;
+        }
+        self.note_drift_or_fail("it was deleted".into())?;
+        self.create().await
+    }
+
+    /// Acts on the comparison of the live object with its manifest, as the `drift` setting says.
+    async fn undo_difference(&mut self, Inspected { live, difference }: Inspected) -> Result<Applied, Break> {
+        let is_replaced = Some(&*live.uid) != self.recorded.uid();
+        self.has_owners = self.force && self.has_unwanted_owners(&live);
+        if is_replaced {
+            let has_same_content = matches!(difference, Ok(None));
+            return self.repair_replaced(live, has_same_content).await;
+        }
+
+        let has_our_fields = live.fields.as_ref() == self.recorded.hashes().map(|hashes| &hashes.fields);
+        match difference {
+            Ok(None) => return self.repair_metadata(live, has_our_fields).await,
+            Ok(Some(changed)) => {
+                if self.ignores() {
+                    return Ok(Applied::NotRepaired);
+                }
+                self.note_drift_or_fail(drift::phrase(self.desired, &live, Some(&changed)))?;
+            }
+            // An admission policy now refuses what was applied before. The object is still correct.
+            Err(_) if has_our_fields && !self.is_suspect => return Ok(Applied::Unchanged),
+            // The comparison was refused, so only a write can show whether the content differs.
+            Err(refusal) => match self.desired.settings.drift {
+                Drift::Ignore => return Ok(Applied::NotRepaired),
+                Drift::Report => return Err(Break::Fail(refusal)),
+                Drift::Repair if has_our_fields => {}
+                Drift::Repair => self.note_drift_or_fail(drift::phrase(self.desired, &live, None))?,
+            },
+        }
+
+        if self.desired.exact {
+            self.replace(live.uid, self.recorded_fields()).await
+        } else {
+            self.update(live.uid).await
+        }
+    }
+
+    /// Handles a live object that has another UID than the recorded object.
+    async fn repair_replaced(&mut self, live: LiveObject, has_same_content: bool) -> Result<Applied, Break> {
+        self.is_suspect = true;
+        if has_same_content && !self.repairs() {
+            if self.ownership(&live) == Ownership::Ours {
+                // Only the new UID has to be recorded.
+                return Ok(Applied::Written { uid: live.uid, fields: self.recorded_fields() });
+            }
+            return Ok(Applied::Unchanged);
+        }
+        self.note_drift_or_fail("it was replaced by another object".into())?;
+        self.read_and_update().await
+    }
+
+    /// Handles an object whose content is right. Its owner references or our entry in `managedFields` can still be
+    /// wrong.
+    async fn repair_metadata(&mut self, live: LiveObject, has_our_fields: bool) -> Result<Applied, Break> {
+        if self.has_owners {
+            self.note_drift_or_fail("it had an owner reference".into())?;
+            return self.update(live.uid).await;
+        }
+        if has_our_fields || !self.repairs() {
+            return Ok(Applied::Unchanged);
+        }
+
+        // While our entry in `managedFields` differs, the watch would miss the next change.
+        self.is_suspect = false;
+        self.note_drift_or_fail(drift::phrase(self.desired, &live, None))?;
+        self.update(live.uid).await
+    }
+
+    /// Notes that another client changed the object. Fails the object unless the class repairs drift.
+    fn note_drift_or_fail(&mut self, what: String) -> Result<(), Break> {
+        if !self.repairs() {
+            let drift = self.desired.settings.drift;
+            return Err(fail(Reason::Drifted, format!("{what}; not repaired, because the class has drift: {drift:?}")));
+        }
+        self.findings.drift = Some(what);
+        Ok(())
+    }
+
+    /// The live object. If there is none, the next attempt creates it.
+    async fn read(&mut self) -> Result<LiveObject, Break> {
+        match self.pass.send(Step::Read(self.desired.reference())).await? {
+            Outcome::Read(Some(live)) => Ok(*live),
+            Outcome::Read(None) => Err(Break::Retry(Attempt::Create)),
+            other => Err(Break::Fail(other.into_refusal())),
+        }
+    }
+
+    /// Sends a write, together with what the attempts have learned about its purpose.
+    async fn write(&mut self, step: Step) -> Result<Outcome, Stop> {
+        let purpose = match &self.findings.drift {
+            Some(drift) => Purpose::Repair(drift),
+            None if self.is_taking_over => Purpose::Adopt,
+            None => Purpose::Converge,
+        };
+        self.pass.send_for(purpose, step).await
+    }
+
+    fn apply_step(&self, precondition: Precondition) -> Step {
+        let object = self.desired.reference();
+        let manifest = self.desired.manifest.clone();
+        // A grant is always forced. Its subjects and its rules are one field each, and while a tenant owned that field,
+        // nobody could lose access (class.md C50).
+        Step::Apply { object, manifest, precondition, force: self.force || self.desired.rank() == Rank::Grant }
+    }
+
+    /// Whether the live object is ours, or is an unmanaged object that we may overwrite (see `is_usurped`).
+    fn may_take(&self, live: &LiveObject) -> bool {
+        let ownership = self.ownership(live);
+        ownership == Ownership::Ours || (ownership == Ownership::Foreign && self.is_usurped)
+    }
+
+    /// Why the operator itself refuses to send the manifest, if it does. A role binding can then only lose subjects.
+    fn own_refusal(&self) -> Option<Refusal> {
+        let (reason, message) = if self.pass.situation.unpermitted.contains(&self.desired.identity) {
+            (Reason::ApplyFailed, "policy.permit no longer allows it")
+        } else if matches!(self.fallback(), Some(Fallback::SubjectsOnly { .. })) {
+            (Reason::RenderFailed, "it keeps its role, and gains no subject")
+        } else if self.pass.situation.only_reduces(&self.desired.identity) {
+            return Some(self.while_switch_waits("it gives no new access"));
+        } else {
+            return None;
+        };
+        Some(Refusal { reason, message: message.into() })
+    }
+
+    /// A refusal for a namespace that waits to switch to another class. The refusal repeats the reason for that wait,
+    /// so that the binding shows only one problem to fix.
+    fn while_switch_waits(&self, what: &str) -> Refusal {
+        let reason = if let Intent::Hold(_, reason, _) = self.pass.intent() { *reason } else { Reason::OptingOut };
+        Refusal { reason, message: format!("{what} while the switch of class waits") }
+    }
+
+    fn fallback(&self) -> Option<&Fallback<Desired>> {
+        self.pass.situation.items.fallback(&self.desired.identity)
+    }
+
+    fn repairs(&self) -> bool {
+        self.desired.settings.drift == Drift::Repair
+    }
+
+    fn ignores(&self) -> bool {
+        self.desired.settings.drift == Drift::Ignore
+    }
+
+    fn recorded_fields(&self) -> String {
+        self.recorded.hashes().map(|hashes| hashes.fields.clone()).unwrap_or_default()
+    }
+
+    fn has_unwanted_owners(&self, live: &LiveObject) -> bool {
+        self.desired.rank().is_exact() && !live.owners.is_empty()
+    }
+
+    fn namespace_uid(&self) -> &str {
+        self.pass.intent().namespace().map_or("", |namespace| &namespace.uid)
+    }
+
+    fn ownership(&self, live: &LiveObject) -> Ownership {
+        live.ownership_given(
+            self.recorded.uid(),
+            &self.desired.identity,
+            &self.pass.situation.observed.name,
+            self.namespace_uid(),
+        )
+    }
+}
+
+fn ensure_not_being_deleted(live: &LiveObject) -> Result<(), Break> {
+    if live.deleting_since.is_none() {
+        return Ok(());
+    }
+    let finalizers = if live.finalizers.is_empty() {
+        String::new()
+    } else {
+        format!(" and waits for the finalizers {}", live.finalizers.join(", "))
+    };
+    let message = format!("it is being deleted{finalizers}; it will be recreated afterwards");
+    Err(fail(Reason::ApplyFailed, message))
+}
+
+fn fail(reason: Reason, message: String) -> Break {
+    Break::Fail(Refusal { reason, message })
+}

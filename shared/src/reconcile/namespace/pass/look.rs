@@ -1,0 +1,153 @@
+//! The first step of a pass: reads the live objects that its decisions depend on, and reports the problems known by
+//! then.
+//!
+//! A *host* is an object on which a class sets only some fields: the namespace, or its `ServiceAccount` `default`.
+//! *Marks* are the labels and annotations that identify an object as ours. The *binding* records the objects of the
+//! namespace.
+
+use super::{Pass, Stop};
+use crate::{
+    api::Host,
+    identity::ObjectIdentity,
+    reason::Reason,
+    reconcile::namespace::{
+        Cluster, Failure, Intent, LiveObject, ObjectRef, Observed, Outcome, Ownership, Refusal, Situation, Step,
+        Waiting,
+        live::{host, role_binding::is_role_binding},
+        record::{
+            compare::{ReadResults, must_read},
+            object::ObjectRecord,
+        },
+    },
+};
+
+/// Limits how many objects one pass reads that have our marks, but are in neither the binding nor the class.
+const MAX_UNRECORDED: usize = 10;
+
+/// Reads the hosts whose fields may need a change, and the objects that may have our marks without a complete record.
+pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<ReadResults, Stop> {
+    let situation = pass.situation;
+    let observed = &situation.observed;
+    let hosts = hosts_to_read(observed, pass.intent());
+    let unrecorded = unrecorded(situation, pass.intent());
+    let unconfirmed = unconfirmed(observed, pass.intent());
+    let lost = of_lost_binding(situation, pass.intent());
+
+    let mut found = ReadResults::new();
+    for object in hosts.iter().chain(&unrecorded).chain(&unconfirmed).chain(lost.iter().copied()) {
+        let result = read_one(pass, object.clone()).await?;
+        found.insert(object.identity.clone(), result);
+    }
+
+    let is_ours = |identity: &ObjectIdentity| match &found[identity] {
+        Ok(Some(live)) => live.ownership(identity, &observed.name, "") == Ownership::Ours,
+        _ => false,
+    };
+    for object in unrecorded.iter().filter(|object| is_ours(&object.identity)) {
+        let message =
+            "it has the operator's marks, but is not in the class; it is kept, because it may be restored data";
+        pass.fail(Some(&object.identity), Reason::Unrecorded, message.to_owned());
+    }
+    if observed.binding.is_none() && lost.iter().any(|object| is_ours(&object.identity)) {
+        // An object with our marks shows that the namespace once had a binding.
+        pass.progress.report.lost = true;
+    }
+    pass.progress.report.failures.extend(known_problems(situation, pass.intent()));
+    Ok(found)
+}
+
+fn hosts_to_read(observed: &Observed, intent: &Intent) -> Vec<ObjectRef> {
+    let is_needed = |host: &Host| {
+        must_read(*host, observed, intent) || (*host == Host::Namespace && label_is_in_doubt(observed, intent))
+    };
+    Host::ALL.into_iter().filter(is_needed).map(|host| host::object(host, &observed.name)).collect()
+}
+
+/// The objects of failed items that may exist although the binding lacks them (class.md C45). A pass usually finds an
+/// object by applying it. A failed item is not applied, so without a read the access that its object gives would stay
+/// unnoticed.
+fn of_lost_binding<'s>(situation: &'s Situation, intent: &Intent) -> Vec<&'s ObjectRef> {
+    if intent.rendering().is_none() {
+        return Vec::new();
+    }
+    let is_lost = |object: &&ObjectRef| {
+        let lacks_record = situation.observed.binding.is_none()
+            || situation.unrecorded.iter().any(|seen| seen.identity == object.identity);
+        lacks_record && !situation.exceptions.covers_object(&object.identity)
+    };
+    situation.items.failed_access.iter().filter(is_lost).collect()
+}
+
+/// The objects that an interrupted pass may have created, and that the class no longer has. If they exist, they count
+/// towards the size of the removal (class.md C47).
+fn unconfirmed(observed: &Observed, intent: &Intent) -> Vec<ObjectRef> {
+    let Some(class) = intent.rendering() else { return Vec::new() };
+    let inventory = observed.status().into_iter().flat_map(|status| &status.inventory);
+    let records = inventory.filter(|entry| !entry.was_created()).map(ObjectRecord::read);
+    records.filter(|record| !class.has(&record.identity)).map(|record| record.reference()).collect()
+}
+
+/// Whether the namespace has the label `nsclass.io/protected`, although no binding names its class. Either a backup has
+/// restored the label, or the binding was lost. Only the field managers of the label tell which.
+pub(super) fn label_is_in_doubt(observed: &Observed, intent: &Intent) -> bool {
+    observed.mark_protected
+        && observed.suspended.is_none()
+        && observed.bound_class().is_none()
+        && intent.namespace().is_some_and(|namespace| namespace.protected)
+}
+
+/// Reads one object. The inner result is the live object, `None` if it does not exist, or the failure of the read.
+pub(super) async fn read_one(
+    pass: &mut Pass<'_, impl Cluster>,
+    object: ObjectRef,
+) -> Result<Result<Option<LiveObject>, Refusal>, Stop> {
+    Ok(match pass.send(Step::Read(object)).await? {
+        Outcome::Read(live) => Ok(live.map(|live| *live)),
+        other => Err(other.into_refusal()),
+    })
+}
+
+/// Whether a read of this object must fill [`LiveObject::whole`], and not only the metadata. The caller must also fill
+/// it for every object in another namespace.
+pub fn is_read_whole(object: &ObjectIdentity) -> bool {
+    Host::of(object).is_some() || is_quota(object) || is_role_binding(object) || object.group_kind().is_stateful_set()
+}
+
+pub(super) fn is_quota(object: &ObjectIdentity) -> bool {
+    object.group.is_empty() && object.kind == "ResourceQuota"
+}
+
+/// The objects that a watch saw with our marks, although neither the binding nor the class has them. They are never
+/// deleted.
+fn unrecorded(situation: &Situation, intent: &Intent) -> Vec<ObjectRef> {
+    let Some(rendering) = intent.rendering() else { return Vec::new() };
+    if rendering.partial.is_some() {
+        // Only a part of the class is known.
+        return Vec::new();
+    }
+
+    let is_known = |object: &ObjectIdentity| {
+        situation.exceptions.covers_object(object)
+            || situation.observed.status().is_some_and(|status| status.inventory.iter().any(|entry| entry.is(object)))
+            || rendering.has(object)
+            || rendering.waiting.iter().any(|item| item.is_named(object))
+    };
+    situation.unrecorded.iter().filter(|object| !is_known(&object.identity)).take(MAX_UNRECORDED).cloned().collect()
+}
+
+/// Why the class, or items of it, cannot be applied.
+fn known_problems(situation: &Situation, intent: &Intent) -> Vec<Failure> {
+    let problem = |reason, message: &String| Failure { object: None, reason, message: message.clone() };
+    match intent {
+        Intent::Hold(_, reason, message) => vec![problem(*reason, message)],
+        Intent::Damaged(message) => vec![problem(Reason::InventoryCorrupted, message)],
+        Intent::Converge(goal) => {
+            let rendering = &goal.rendering;
+            let of_class = rendering.partial.iter().map(|message| problem(Reason::ClassInvalid, message));
+            let of_inputs = situation.bad_values.iter().map(|bad| problem(Reason::RenderFailed, &bad.to_string()));
+            let of_items = rendering.waiting.iter().chain(&rendering.left_out).map(Waiting::failure);
+            of_class.chain(of_inputs).chain(of_items).collect()
+        }
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,280 @@
+//! The requests that a pass (one reconcile of a namespace) can send, and their outcomes.
+//!
+//! The *binding* is the `NamespaceClassBinding` of the namespace. *Marks* are the labels and annotations that identify
+//! an object as managed by the operator.
+
+use std::{sync::Arc, time::Duration};
+
+use jiff::Timestamp;
+use serde_json::Value;
+
+use crate::{
+    api::NamespaceClassBinding,
+    identity::{Gvk, ObjectIdentity},
+    reason::Reason,
+    reconcile::namespace::LiveObject,
+};
+
+/// A request. Each one is idempotent, or has a UID or resourceVersion as precondition.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Step {
+    /// Create the binding, or replace it if it has a resourceVersion.
+    WriteBinding(Arc<NamespaceClassBinding>),
+    /// Replace the binding, at once or later. The write only records that objects were applied. If the write is lost,
+    /// the next pass checks the objects and records the result again.
+    RecordSuccess(Arc<NamespaceClassBinding>),
+    /// Ask whether the namespace may lose its objects now. The *pace* is the rate limit for large removals in a class.
+    AskPace {
+        /// The class of the objects.
+        class: String,
+    },
+    /// Delete the binding, if it did not change.
+    DeleteBinding(Arc<NamespaceClassBinding>),
+    /// Add our finalizer to the namespace with this UID, unless it is being deleted.
+    HoldNamespace {
+        /// The UID of the namespace.
+        uid: String,
+    },
+    /// Remove our finalizer from the namespace with this UID.
+    FreeNamespace {
+        /// The UID of the namespace.
+        uid: String,
+    },
+    /// Set or remove the label `nsclass.io/protected` of the namespace with this UID. The label says that the namespace
+    /// has its guardrails (network policies, quotas and limit ranges). The admission policy `nsclass-protect-first`
+    /// denies new pods without the label.
+    MarkProtected {
+        /// The UID of the namespace.
+        uid: String,
+        /// True to set the label, false to remove it.
+        protected: bool,
+    },
+    /// Read the metadata of an object, or [all of it](crate::reconcile::namespace::is_read_whole).
+    Read(ObjectRef),
+    /// Read a whole object and compare it with the manifest.
+    Inspect {
+        /// The object.
+        object: ObjectRef,
+        /// The manifest.
+        manifest: Arc<Value>,
+        /// Whether fields that others added count as a difference.
+        exact: bool,
+        /// Whether missing marks count as a difference.
+        marks: bool,
+    },
+    /// Server-side apply.
+    Apply {
+        /// The object.
+        object: ObjectRef,
+        /// The manifest, without the precondition.
+        manifest: Arc<Value>,
+        /// The precondition.
+        precondition: Precondition,
+        /// Whether to take over fields of other managers.
+        force: bool,
+    },
+    /// Make the object with this UID equal to the manifest, and remove everything else. A manifest without `kind` is a
+    /// merge patch, which replaces only the fields that it names.
+    Replace {
+        /// The object.
+        object: ObjectRef,
+        /// The UID of the object.
+        uid: String,
+        /// The manifest.
+        manifest: Arc<Value>,
+    },
+    /// Empty the role or role binding with this UID, so that it grants nothing.
+    Revoke {
+        /// The object.
+        object: ObjectRef,
+        /// The UID of the object.
+        uid: String,
+    },
+    /// Delete the object with this UID.
+    Delete {
+        /// The object.
+        object: ObjectRef,
+        /// The UID of the object.
+        uid: String,
+    },
+    /// Remove our marks from the object with this UID, so that it is no longer managed.
+    Disown {
+        /// The object.
+        object: ObjectRef,
+        /// The UID of the object.
+        uid: String,
+    },
+}
+
+impl Step {
+    /// A merge patch for the object with this UID.
+    pub(crate) fn patch(object: ObjectRef, uid: &str, mut patch: Value) -> Self {
+        patch["metadata"]["uid"] = uid.into();
+        Self::Replace { object, uid: uid.to_owned(), manifest: patch.into() }
+    }
+
+    /// The object of the request. `None` for requests about the binding, the pace, or our finalizer or label on the
+    /// namespace.
+    pub fn object(&self) -> Option<&ObjectRef> {
+        match self {
+            Self::Read(object)
+            | Self::Inspect { object, .. }
+            | Self::Apply { object, .. }
+            | Self::Replace { object, .. }
+            | Self::Revoke { object, .. }
+            | Self::Delete { object, .. }
+            | Self::Disown { object, .. } => Some(object),
+            _ => None,
+        }
+    }
+
+    /// Whether the request deletes an object, stops managing an object, removes access, or removes the label
+    /// `nsclass.io/protected`, which new pods need. A pass checks its cached state before it sends such a request.
+    pub(crate) fn takes_away(&self) -> bool {
+        match self {
+            Self::Delete { .. } | Self::Disown { .. } | Self::Revoke { .. } => true,
+            Self::MarkProtected { protected, .. } => !*protected,
+            _ => self.as_patch().is_some_and(|(_, patch)| patch.get("subjects").is_some()),
+        }
+    }
+
+    /// The object and the body, if this is a merge patch. The body has its preconditions.
+    pub fn as_patch(&self) -> Option<(&ObjectRef, &Arc<Value>)> {
+        match self {
+            Self::Replace { object, manifest, .. } if manifest["kind"].is_null() => Some((object, manifest)),
+            _ => None,
+        }
+    }
+
+    /// One word, for logs and metrics.
+    pub fn word(&self) -> &'static str {
+        match self {
+            Self::WriteBinding(_) => "write-binding",
+            Self::RecordSuccess(_) => "record-success",
+            Self::AskPace { .. } => "ask-pace",
+            Self::DeleteBinding(_) => "delete-binding",
+            Self::HoldNamespace { .. } => "hold-namespace",
+            Self::FreeNamespace { .. } => "free-namespace",
+            Self::MarkProtected { .. } => "mark-protected",
+            Self::Read(_) => "read",
+            Self::Inspect { .. } => "inspect",
+            Self::Apply { precondition: Precondition::Absent, .. } => "create",
+            Self::Apply { .. } => "apply",
+            Self::Replace { .. } => "replace",
+            Self::Revoke { .. } => "revoke",
+            Self::Delete { .. } => "delete",
+            Self::Disown { .. } => "disown",
+        }
+    }
+}
+
+/// An object with its API version.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ObjectRef {
+    /// The identity.
+    pub identity: ObjectIdentity,
+    /// The API version to use, if it is served.
+    pub version: String,
+}
+
+impl ObjectRef {
+    /// Group, version and kind.
+    pub fn gvk(&self) -> Gvk {
+        Gvk { group: self.identity.group.clone(), version: self.version.clone(), kind: self.identity.kind.clone() }
+    }
+}
+
+/// The precondition of an apply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Precondition {
+    /// The object does not exist (class.md C33).
+    Absent,
+    /// The object has this UID.
+    Uid(String),
+}
+
+/// The outcome of a step.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Outcome {
+    /// The request succeeded, or nothing had to be done. For `AskPace`, the namespace can be emptied now.
+    Done,
+    /// The namespace can be emptied at this time.
+    Wait(Timestamp),
+    /// The written binding, as returned by the server.
+    BindingWritten(Arc<NamespaceClassBinding>),
+    /// The binding will be written later. Until then, passes observe this version.
+    BindingDeferred(Arc<NamespaceClassBinding>),
+    /// The metadata of the object, or nothing if it does not exist.
+    Read(Option<Box<LiveObject>>),
+    /// The result of the comparison.
+    Inspected(Box<Inspected>),
+    /// The object was applied or replaced.
+    Applied {
+        /// The UID of the object.
+        uid: String,
+        /// Hash of our managedFields entry.
+        fields: String,
+        /// Whether others have added fields.
+        extended: bool,
+    },
+    /// The server accepted the deletion. Only a read proves that the object is gone.
+    DeleteAccepted,
+    /// The precondition failed: the object exists, has another UID, or is gone.
+    PreconditionFailed,
+    /// The observed binding or namespace is outdated. The pass ends, and a new one begins after a delay.
+    Stale,
+    /// The server is overloaded and asks us to wait. The request can have succeeded nevertheless. The controller
+    /// retries it a few times; after that, the pass treats it as refused.
+    Busy {
+        /// How long to wait.
+        after: Duration,
+        /// The failure, if the retries do not help.
+        refusal: Refusal,
+    },
+    /// Any other error.
+    Refused(Refusal),
+}
+
+impl Outcome {
+    /// Turns an outcome that the pass did not expect into a failure.
+    pub(crate) fn into_refusal(self) -> Refusal {
+        match self {
+            Self::Refused(refusal) => refusal,
+            other => Refusal { reason: Reason::ApplyFailed, message: format!("unexpected answer: {}", other.word()) },
+        }
+    }
+
+    /// One word, for logs and metrics.
+    pub fn word(&self) -> &'static str {
+        match self {
+            Self::Done | Self::BindingWritten(_) | Self::Applied { .. } | Self::DeleteAccepted => "done",
+            Self::BindingDeferred(_) => "deferred",
+            Self::Wait(_) => "wait",
+            Self::Read(Some(_)) | Self::Inspected(_) => "found",
+            Self::Read(None) => "absent",
+            Self::PreconditionFailed => "precondition",
+            Self::Stale => "stale",
+            Self::Busy { .. } => "busy",
+            Self::Refused(refusal) => refusal.reason.as_str(),
+        }
+    }
+}
+
+/// The comparison of a live object with its manifest.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Inspected {
+    /// The metadata of the live object.
+    pub live: LiveObject,
+    /// The fields that differ, as in `managedFields`, or nothing if there is no difference. An error if the API server
+    /// refused the dry run that is needed to compare.
+    pub difference: Result<Option<Value>, Refusal>,
+}
+
+/// An error response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Refusal {
+    /// The reason, from [`crate::api_error`].
+    pub reason: Reason,
+    /// The message of the server, or our own if there was no response.
+    pub message: String,
+}

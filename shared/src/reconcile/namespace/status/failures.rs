@@ -1,0 +1,148 @@
+//! Records each failing item in the binding, so that a rollout can tell new failures from old ones (class.md C72).
+//!
+//! A *revision* is a hash of what a class defines. An *edit* of the class makes a new revision, and a *rollout* brings
+//! that to the namespaces in steps. The revision is *finished* once all of them had it, unless an *undo* took it back.
+//! If an edit replaces an unfinished one, both count as one rollout here.
+//!
+//! Each entry has a `hash` of the definition of its item. A failure is *old* if the item failed already before the
+//! rollout. Then `before` has the hash of that time.
+
+use serde_json::{Value, json};
+
+use crate::{
+    api::{FailedItem, Failures, Revision},
+    class::{CompiledItem, rank::Rank},
+    identity::{GroupKind, ObjectIdentity},
+    reason::Reason,
+    reconcile::namespace::{Convergence, Failure, Progress, Rendering, Situation, input::rendering::short_hash},
+};
+
+/// The record for the `failures` of a pass. `None` if the namespace has no revision.
+pub(super) fn record(
+    situation: &Situation,
+    goal: &Convergence,
+    progress: &Progress,
+    failures: &[Failure],
+) -> Option<Failures> {
+    let revision = goal.facts.revision?;
+    let class = AppliedClass { situation, rendering: &goal.rendering };
+    let mut items: Vec<FailedItem> = failures.iter().map(|failure| class.item_of(failure)).collect();
+    if progress.wait_for_first_grants().is_some() {
+        items.push(class.waiting_grants());
+    }
+
+    // Keep one entry per item. A definite failure sorts before a result that is still pending, so it is the one kept.
+    items.sort_by_key(|item| (item.name.clone(), item.group.clone(), item.is_pending()));
+    items.dedup_by(|one, other| one.is_same_item(other));
+
+    mark_old_failures(&mut items, situation, revision);
+    Some(Failures { revision, items })
+}
+
+/// Sets `before` in the items whose failure is old.
+fn mark_old_failures(items: &mut [FailedItem], situation: &Situation, revision: Revision) {
+    let Some(stored) = situation.observed.status() else { return };
+    let is_of_this_rollout = |other: Revision| other == revision || situation.replaced_edits.contains(&other);
+
+    let Some(recorded) = stored.failures() else {
+        // An earlier release records no items, only the revision with which the whole namespace began to fail. So all
+        // failures are old, or none:
+        //
+        //   began to fail with           rollout had arrived   failures are
+        //   (did not fail)               either                new
+        //   any revision                 no                    old
+        //   a revision of this rollout   yes                   new
+        //   another revision             yes                   old
+        let rollout_had_arrived = stored.revision.is_some_and(is_of_this_rollout);
+        let Some(first_failing_revision) = stored.failing_since else { return };
+        let began_in_this_rollout = rollout_had_arrived && is_of_this_rollout(first_failing_revision);
+        if !began_in_this_rollout {
+            for item in items {
+                item.before = Some(item.hash.clone());
+            }
+        }
+        return;
+    };
+
+    // Recorded failures become old only if their revision was finished. A namespace that missed an undo still has the
+    // failures of the undone revision, and those must count again. Outside a rollout, every revision counts as finished.
+    let was_finished =
+        situation.finished_revisions.as_ref().is_none_or(|finished| finished.contains(&recorded.revision));
+    let recorded_before_rollout = was_finished && !is_of_this_rollout(recorded.revision);
+    for item in items {
+        let Some(entry) = recorded.items.iter().find(|entry| entry.is_same_item(item)) else { continue };
+        item.before = if recorded_before_rollout {
+            // The rollout arrives with this pass, and the item was failing already.
+            Some(entry.hash.clone())
+        } else {
+            // The failure stays old or new, as an earlier pass has decided.
+            entry.before.clone()
+        };
+    }
+}
+
+/// The class that a pass has applied.
+struct AppliedClass<'a> {
+    situation: &'a Situation,
+    rendering: &'a Rendering,
+}
+
+impl AppliedClass<'_> {
+    /// The part of the class that a failure is about.
+    fn item_of(&self, failure: &Failure) -> FailedItem {
+        let reason = failure.reason;
+        if let Some(object) = &failure.object {
+            return self.item_of_object(&object.group_kind(), Some(&object.name), reason);
+        }
+        let mut unrendered = self.rendering.waiting.iter().chain(&self.rendering.left_out);
+        if let Some(item) = unrendered.find(|item| item.failure() == *failure) {
+            return self.item_of_object(&item.kind, item.name.as_deref(), reason);
+        }
+        if let Some(bad) = self.situation.bad_values.iter().find(|bad| bad.to_string() == failure.message) {
+            let readers = self.definitions(|item| item.reads_input(&bad.name));
+            return failed_item(format!("the input {}", bad.name), reason, &readers);
+        }
+        failed_item("the namespace itself".to_owned(), reason, &self.fields())
+    }
+
+    fn item_of_object(&self, kind: &GroupKind, name: Option<&str>, reason: Reason) -> FailedItem {
+        // An item with variables in its name can give any object of its kind.
+        let can_give_it = |item: &CompiledItem<'_>| {
+            let constant_name = item.constant(&["metadata", "name"]);
+            item.gvk().group_kind() == *kind && (constant_name.is_none() || constant_name.as_deref() == name)
+        };
+        // A failure on the Namespace object is about the labels and annotations that the class sets, not about an item.
+        let namespace_kind = ObjectIdentity::of_namespace("").group_kind();
+        let content = if *kind == namespace_kind { self.fields() } else { self.definitions(can_give_it) };
+        let title = match name {
+            Some(name) => ObjectIdentity::new(kind, None, name).readable(),
+            None => kind.kind.clone(),
+        };
+        FailedItem { group: kind.group.clone(), ..failed_item(title, reason, &content) }
+    }
+
+    /// One entry for the *first grants*: objects that give access, such as role bindings, in a namespace that has none
+    /// from its class yet. They wait for valid inputs and for the guardrails (class.md C50). Until then they are not
+    /// tried, and so have no failure of their own.
+    fn waiting_grants(&self) -> FailedItem {
+        let grants = self.definitions(|item| Rank::of(&item.gvk().group, &item.gvk().kind) == Rank::Grant);
+        failed_item("the first grants".to_owned(), Reason::ApplyFailed, &grants)
+    }
+
+    /// The selected items as the class defines them, with their variables not filled in. So their hash changes with an
+    /// edit of the class, and not with a label or annotation of the namespace that they read.
+    fn definitions(&self, is_wanted: impl Fn(&CompiledItem<'_>) -> bool) -> Value {
+        let all = self.situation.class.iter().flat_map(|class| class.items());
+        all.filter(|item| is_wanted(item)).map(CompiledItem::definition).collect()
+    }
+
+    /// What the class sets on the namespace and on its account `default`.
+    fn fields(&self) -> Value {
+        let metadata = self.situation.class.as_ref().map(|class| class.namespace_metadata());
+        json!([metadata, self.rendering.account.as_ref().map(|account| &account.hash)])
+    }
+}
+
+fn failed_item(name: String, reason: Reason, content: &Value) -> FailedItem {
+    FailedItem { name, group: String::new(), reason: reason.to_string(), hash: short_hash(content), before: None }
+}

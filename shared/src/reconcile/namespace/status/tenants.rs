@@ -1,0 +1,117 @@
+//! The event that shows tenants why their namespace is not ready (class.md C38).
+//!
+//! It never has the message of a failure, which can quote a Secret or name another namespace.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use crate::{
+    api::{BindingStatus, conditions, get_condition},
+    class::{CompiledClass, rank::Rank, variables::Variables},
+    names::{DRIFT_ANNOTATION, GUARDED_PREFIX, ITEM_CLASS_ANNOTATION},
+    reason::Reason,
+    reconcile::namespace::{ClassState, Progress, Rendering, Situation, Step, Waiting},
+    text::first_few,
+};
+
+impl Situation {
+    /// The reason and the message of an event in the namespace, if a pass has changed why it is not ready, or has ended
+    /// a failure.
+    pub fn notice_for_tenants(&self, pass: &Progress) -> Option<(Reason, String)> {
+        if !pass.has_ended() {
+            return None;
+        }
+
+        let before = self.observed.status();
+        let status = pass.binding()?.status.as_ref()?;
+        let old_reason = before.and_then(reason);
+        let new_reason = reason(status)?;
+        let was_failing =
+            old_reason.is_some_and(is_failure) || before.is_some_and(|before| before.failing_since.is_some());
+        if new_reason == Reason::BindingRecorded && was_failing {
+            return Some((new_reason, "The namespace has everything that its class defines.".to_owned()));
+        }
+        if !is_failure(new_reason) || old_reason == Some(new_reason) {
+            return None;
+        }
+
+        let name = &self.observed.name;
+        let objects = pass.report.failures.iter().filter_map(|failure| failure.object.as_ref());
+        let objects = objects.map(|object| {
+            let is_inside = object.namespace.as_ref() == Some(name);
+            if is_inside { object.readable() } else { object.kind.clone() }
+        });
+        let affected_names: BTreeSet<String> = objects.chain(self.failed_items.clone()).collect();
+
+        let affected = if affected_names.is_empty() {
+            String::new()
+        } else {
+            format!(" Affected: {}.", first_few(affected_names, "; "))
+        };
+        let wait = pass.wait_for_first_grants().map(|wait| format!(" Its {wait}.")).unwrap_or_default();
+        let meaning = new_reason.meaning();
+        Some((new_reason, format!("{meaning}{affected}{wait} A cluster admin sees more with: nsclass explain {name}")))
+    }
+
+    /// Notes the items that cannot be applied, with the keys that the namespace lacks for them.
+    pub(crate) fn note_failed_items(&mut self, class: &CompiledClass<'_>, variables: &Variables<'_>) {
+        let describe = |failed: &Waiting| {
+            let of_kind = || class.items().iter().filter(|item| item.gvk().group_kind() == failed.kind);
+            let is_local = of_kind().all(|item| item.target().is_none());
+            let name = if is_local { failed.name.as_ref() } else { None };
+            let items = of_kind().filter(|item| {
+                item.constant(&["metadata", "name"]).is_none_or(|constant| Some(constant) == failed.name)
+            });
+            let keys: BTreeSet<String> = items.flat_map(|item| item.lacking_keys(variables)).collect();
+
+            let mut words = vec![failed.kind.kind.clone()];
+            words.extend(name.cloned());
+            if !keys.is_empty() {
+                words.push(format!("(the namespace lacks {})", first_few(keys, ", ")));
+            }
+            words.join(" ")
+        };
+
+        self.failed_items = self
+            .rendering()
+            .iter()
+            .flat_map(|rendering| rendering.waiting.iter().chain(&rendering.left_out))
+            .map(describe)
+            .collect();
+        self.failed_items.extend(self.bad_values.iter().map(|bad| format!("the key {GUARDED_PREFIX}{}", bad.name)));
+    }
+
+    /// The apply of a locked object from an included class, with the name of that class for the message of the lock.
+    /// The name is not part of the manifest or its hash, so it never causes a write.
+    pub fn with_item_class(&self, step: &Step) -> Option<Step> {
+        let Step::Apply { object, manifest, precondition, force } = step else { return None };
+        let class = self.rendering()?.included.get(&object.identity)?;
+        let is_locked = Rank::of(&object.identity.group, &object.identity.kind) != Rank::Plain
+            && !manifest["metadata"]["annotations"][DRIFT_ANNOTATION].is_null();
+        if !is_locked {
+            return None;
+        }
+
+        let mut manifest = manifest.clone();
+        Arc::make_mut(&mut manifest)["metadata"]["annotations"][ITEM_CLASS_ANNOTATION] = class.as_str().into();
+        Some(Step::Apply { object: object.clone(), manifest, precondition: precondition.clone(), force: *force })
+    }
+
+    fn rendering(&self) -> Option<&Rendering> {
+        if let Some((_, ClassState::Accepted(_, rendering))) = &self.observed.requested {
+            Some(rendering)
+        } else {
+            None
+        }
+    }
+}
+
+fn reason(status: &BindingStatus) -> Option<Reason> {
+    let ready = get_condition(&status.conditions, conditions::READY)?;
+    Reason::named(&ready.reason)
+}
+
+/// Nothing is written in a namespace that is suspended, out of scope or being deleted.
+fn is_failure(reason: Reason) -> bool {
+    use Reason::{Applying, BindingRecorded, NamespaceTerminating, OutOfScope, Suspended};
+    !matches!(reason, BindingRecorded | Applying | Suspended | OutOfScope | NamespaceTerminating)
+}
