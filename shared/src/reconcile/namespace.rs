@@ -50,7 +50,7 @@ pub use input::{
 };
 pub(crate) use input::{
     rendering::marked,
-    situation::{ItemFacts, Undone, WaitingSwitch},
+    situation::{edit::Undone, items::ItemFacts},
 };
 pub use live::{
     altered::{admission_changed, altered, lacking, opened},

@@ -12,13 +12,15 @@ use crate::{
 impl Situation {
     /// Whether this is a role binding that may only lose subjects, because the namespace is leaving its class.
     pub(crate) fn only_reduces(&self, object: &ObjectIdentity) -> bool {
-        self.is_leaving_class && is_role_binding(object)
+        self.switch.is_leaving_class && is_role_binding(object)
     }
 
     /// What names the subjects: the class, or else the revision that the namespace has.
     pub(crate) fn access<'s>(&'s self, intent: &'s Intent) -> Option<&'s Rendering> {
         match intent {
-            Intent::Hold(..) | Intent::Depart(..) if self.observed.allows_writes(intent) => self.own_access.as_deref(),
+            Intent::Hold(..) | Intent::Depart(..) if self.observed.allows_writes(intent) => {
+                self.switch.own_access.as_deref()
+            }
             _ => intent.rendering(),
         }
     }

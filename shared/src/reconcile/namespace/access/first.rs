@@ -18,13 +18,13 @@ pub(crate) fn awaited(
     records: &Records,
     failures: &[Failure],
 ) -> Option<String> {
-    if !situation.bad_values.is_empty() {
+    if !situation.keys.bad_values.is_empty() {
         return Some("all inputs are valid".to_owned());
     }
 
     let objects = absent_guardrails(class, records, failures);
     // In a claimed namespace, exceptions have no effect.
-    let may_except = situation.home.is_none() && !objects.is_empty();
+    let may_except = situation.keys.home.is_none() && !objects.is_empty();
     let or_exception =
         if may_except { format!(", or {EXCEPT_ANNOTATION} makes that an exception") } else { String::new() };
 
@@ -68,5 +68,5 @@ fn lacks_pod_security(situation: &Situation, class: &Rendering, records: &Record
     let label = FieldId::new(Host::Namespace, "labels", POD_SECURITY_LABEL);
     let is_wanted = class.namespace_metadata.labels.contains_key(POD_SECURITY_LABEL) || class.lacks_key(Some(&label));
     let is_written = records.fields.iter().any(|field| field.id == label && !field.must_be_set && !field.is_pending);
-    is_wanted && !situation.has_pod_security && !is_written
+    is_wanted && !situation.keys.has_pod_security && !is_written
 }

@@ -102,13 +102,13 @@ impl PassResult<'_> {
 
     /// A grant that follows the keys of its namespace, although one of them is no longer that of the home.
     fn of_former_home(&self, record: &ObjectRecord) -> Option<Remaining> {
-        let Situation { of_former_home, home, .. } = self.situation;
+        let keys = &self.situation.keys;
         let is_in_effect = record.state.uid().is_some() && record.lifecycle.fate() == Fate::Keep;
         if !is_in_effect {
             return None;
         }
-        let key = of_former_home.get(&record.identity)?;
-        Some(Remaining::of_former_home(&record.identity, home.as_ref()?, key))
+        let key = keys.of_former_home.get(&record.identity)?;
+        Some(Remaining::of_former_home(&record.identity, keys.home.as_ref()?, key))
     }
 
     /// Whether an object that stays can differ from what its item gives with today's keys.
@@ -119,7 +119,7 @@ impl PassResult<'_> {
         if record.state.uid().is_none() || waits_for_turn {
             return false;
         }
-        if situation.is_leaving_class {
+        if situation.switch.is_leaving_class {
             return true;
         }
 
@@ -132,7 +132,7 @@ impl PassResult<'_> {
         }
 
         let has_todays_keys =
-            matches!(situation.items.fallback(object), None | Some(Fallback::Updated { has_old_keys: false }));
+            matches!(situation.items.facts.fallback(object), None | Some(Fallback::Updated { has_old_keys: false }));
         let mut of_failed_items = class.waiting.iter().filter_map(|item| item.last.as_ref());
         !(has_todays_keys && of_failed_items.any(|wanted| wanted.identity == *object && is_applied(wanted)))
     }

@@ -118,7 +118,7 @@ fn is_on_hold(case: &AccessCase<'_>) -> bool {
 
 fn keys_no_longer_give_it(case: &AccessCase<'_>) -> bool {
     let AccessCase::Recorded(RecordedGrant { record, situation, intent, .. }) = case else { return false };
-    situation.access(intent).is_some_and(|access| access.no_longer_gives(record, &situation.items))
+    situation.access(intent).is_some_and(|access| access.no_longer_gives(record, &situation.items.facts))
 }
 
 /// A grant waits only together with the large removal that it is a part of. It does not after a guarded key has
@@ -132,7 +132,7 @@ fn may_not_wait_for_its_turn(case: &AccessCase<'_>) -> bool {
         None => waits,
     };
     record.rank() == Rank::Grant
-        && (situation.has_changed_keys || (*removal_waits && !waits))
+        && (situation.keys.has_changed || (*removal_waits && !waits))
         && has_left()
         && !record.is_orphaned(situation, intent.on_delete())
 }
@@ -146,7 +146,7 @@ fn mistyped_grant_after_key_change(case: &AccessCase<'_>) -> bool {
             && class.unknown_items().any(|item| item.name.as_ref() == Some(&record.identity.name))
     };
     record.rank() == Rank::Grant
-        && situation.has_changed_keys
+        && situation.keys.has_changed
         && situation.observed.is_switching()
         && intent.rendering().is_some_and(is_mistyped)
 }
@@ -177,7 +177,8 @@ impl ObjectRecord {
             self.is_withdrawn = access != Follow;
             // A bad value is not recorded. If it was there before the revision that reads it, no later pass may take it
             // for a change.
-            let fallback = if self.rank() == Rank::Grant { situation.items.fallback(&self.identity) } else { None };
+            let fallback =
+                if self.rank() == Rank::Grant { situation.items.facts.fallback(&self.identity) } else { None };
             let stored_revision = situation.observed.status().and_then(|status| status.revision);
             let is_new_revision = matches!(intent, Intent::Converge(goal) if goal.facts.revision != stored_revision);
             if is_new_revision && matches!(fallback, Some(Fallback::SubjectsOnly { .. } | Fallback::Frozen)) {

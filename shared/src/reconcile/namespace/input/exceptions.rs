@@ -8,12 +8,12 @@ use std::{
 };
 
 use crate::{
-    api::Adoption,
+    api::{Adoption, BindingStatus},
     class::exception::{entries, names},
     identity::{GroupKind, ObjectIdentity},
     names::HOME_LABEL,
     reconcile::namespace::{
-        ClassState, Rendering, Situation,
+        ClassState, Rendering,
         record::exceptions::{names_object, released},
     },
 };
@@ -47,23 +47,23 @@ impl Exceptions {
             && object.elsewhere(&self.namespace).is_none()
             && self.covers(&object.group_kind(), &object.name)
     }
-}
 
-impl Situation {
-    /// Takes the exceptions out of what the namespace should have.
-    pub(crate) fn except(&mut self, mut exceptions: Exceptions) {
-        exceptions.namespace.clone_from(&self.observed.name);
-        let binding = self.observed.binding.clone();
-        let mut released = released(binding.as_ref().and_then(|binding| binding.status.as_ref())).peekable();
-        let has_exceptions = !exceptions.entries.is_empty() || released.peek().is_some();
+    pub(super) fn in_namespace(self, namespace: &str) -> Self {
+        Self { namespace: namespace.to_owned(), ..self }
+    }
 
-        if let Some((_, ClassState::Accepted(_, rendering))) = &mut self.observed.requested
+    /// What the namespace should have, without these exceptions. `status` is that of its binding.
+    pub(super) fn taken_out_of(&self, mut class: ClassState, status: Option<&BindingStatus>) -> ClassState {
+        let mut released = released(status).peekable();
+        let has_exceptions = !self.entries.is_empty() || released.peek().is_some();
+
+        if let ClassState::Accepted(_, rendering) = &mut class
             && has_exceptions
         {
             let Rendering { desired, waiting, left_out, account, excepted, .. } = Arc::make_mut(rendering);
             // Returns whether the object stays in the rendering. If not, it is recorded in `excepted`.
             let mut keep_or_record = |kind: GroupKind, name: &str| {
-                let is_excepted = exceptions.covers(&kind, name);
+                let is_excepted = self.covers(&kind, name);
                 if is_excepted {
                     excepted.push((kind, name.to_owned()));
                 }
@@ -75,7 +75,7 @@ impl Situation {
             });
             account.take_if(|object| !keep_or_record(object.identity.group_kind(), &object.identity.name));
 
-            let inventory = binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory);
+            let inventory = status.into_iter().flat_map(|status| &status.inventory);
             let elsewhere = inventory.filter(|entry| entry.is_elsewhere());
             for items in [waiting, left_out] {
                 items.retain(|item| {
@@ -90,8 +90,7 @@ impl Situation {
                 account.settings.adoption = Adoption::Adopt;
             }
         }
-
-        self.exceptions = exceptions;
+        class
     }
 }
 

@@ -105,7 +105,7 @@ impl Situation {
             Intent::Leave(namespace, departure) if self.awaited_successor().is_some() => {
                 Intent::Depart(namespace, departure)
             }
-            Intent::Hold(namespace, Reason::ClassInvalid, invalid) => match &self.waiting_switch {
+            Intent::Hold(namespace, Reason::ClassInvalid, invalid) => match &self.switch.waiting {
                 Some(switch) => Intent::Hold(namespace, Reason::RenderFailed, switch.message.clone()),
                 None => Intent::Hold(namespace, Reason::ClassInvalid, invalid),
             },

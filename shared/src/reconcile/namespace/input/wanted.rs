@@ -7,25 +7,37 @@
 //! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A
 //! new feature of classes is an input here, and an event of the histories in `tests/histories`.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use jiff::Timestamp;
 use kube::ResourceExt;
 
 use super::{
     own::OwnRevision,
-    records, slips, undone,
+    situation::{
+        edit::{Edit, Undone},
+        elsewhere::Elsewhere,
+        items::{self, ItemFacts, Items},
+        keys::Keys,
+        leftovers::Leftovers,
+        managed::Managed,
+        switch::{Switch, WaitingSwitch},
+    },
+    undone,
     version::{self, History, Lookups, Target, Version},
 };
 use crate::{
     api::NamespaceClassBinding,
-    catalog::{Catalog, class_of, is_deselected, is_suspended, successor},
-    class::{CompiledClass, inputs::BadValue, keys::withdrawn_keys, rank::Rank, template::Variable},
+    catalog::{Catalog, Successor, class_of, is_deselected, is_suspended, successor},
+    class::{CompiledClass, inputs::BadValue, rank::Rank, template::Variable},
     config::Settings,
-    names::{EXCEPT_ANNOTATION, HOME_LABEL, POD_SECURITY_LABEL},
+    names::EXCEPT_ANNOTATION,
     reconcile::namespace::{
-        ClassState, Coverage, Exceptions, ItemFacts, NamespaceFacts, NamespaceState, Observed, Situation, Suspended,
-        Waiting, WaitingSwitch, allows_removals,
+        ClassState, Coverage, Exceptions, NamespaceFacts, NamespaceState, Observed, Rendering, Situation, Suspended,
+        Waiting, allows_removals,
     },
     scope::{Verdict, WatchedNamespace},
     text::first_few,
@@ -162,45 +174,60 @@ impl<'a> Wanted<'a> {
     pub fn situation(&self, lookups: &Lookups<'_>, now: Timestamp) -> Situation {
         let Self { catalog, settings, subject, target, .. } = *self;
         let latest = self.latest();
-        let RequestedClass { state, items, bad_values, waiting_switch } =
-            self.render_requested(lookups, latest.as_deref());
+        let requested = self.render_requested(lookups, latest.as_deref());
 
         // The namespace keeps its own revision while the requested class cannot be applied.
         let applied_class = match &self.requested {
-            Some((_, version)) if waiting_switch.is_none() => version.class(),
+            Some((_, version)) if requested.waiting_switch.is_none() => version.class(),
             _ => None,
         };
         let own_revision = if applied_class.is_none() { self.own.as_ref() } else { None };
+        let (own_access, item_facts) = match own_revision {
+            Some(own) => self.own_access(own, lookups, latest.as_deref()).unzip(),
+            None => (None, Some(requested.items)),
+        };
 
-        let mut situation = Situation::from(self.observed(state, own_revision, lookups, now));
-        situation.home = subject.namespace.and_then(|namespace| namespace.labels().get(HOME_LABEL).cloned());
-        situation.guardrails_first = situation.home.is_some() || settings.config.controller.guardrails_first;
-        self.note_exceptions(&mut situation, lookups);
+        let exceptions = self.exceptions(lookups);
+        let status = subject.binding.and_then(|binding| binding.status.as_ref());
+        let state = requested.state.map(|(name, state)| (name, exceptions.taken_out_of(state, status)));
+        let observed = self.observed(state, own_revision, lookups, now);
 
-        if let Some(target) = target {
-            self.note_records(&mut situation, target, lookups);
-            situation.has_pod_security = target.labels.contains_key(POD_SECURITY_LABEL);
-            if let Some(class) = applied_class.or(own_revision.map(|own| &*own.class)) {
-                self.note_key_problems(&mut situation, class, bad_values, target, lookups);
-            }
+        let class = applied_class.or(own_revision.map(|own| &*own.class));
+        let managed = subject.namespace.zip(target).map(|(namespace, target)| Managed {
+            catalog,
+            settings,
+            lookups,
+            namespace,
+            target,
+            observed: &observed,
+            class,
+        });
+        let keys = managed.map(|managed| Keys::of(managed, requested.bad_values)).unwrap_or_default();
+        let leftovers = managed.map(Leftovers::of).unwrap_or_default();
+
+        Situation {
+            spared: leftovers.spared,
+            spared_fields: leftovers.spared_fields,
+            regranted: BTreeSet::new(),
+            unrecorded: Vec::new(),
+            guardrails_first: exceptions.is_claimed || settings.config.controller.guardrails_first,
+            items: Items {
+                facts: item_facts.unwrap_or_default(),
+                failed: managed.map(|managed| items::failed(managed, &keys.bad_values)).unwrap_or_default(),
+                left_their_list: leftovers.left_their_list,
+            },
+            elsewhere: managed.map(Elsewhere::of).unwrap_or_default(),
+            edit: Edit::of(catalog, self.requested.as_ref(), self.undone(lookups)),
+            switch: Switch {
+                own_access: own_access.map(Arc::new),
+                is_leaving_class: own_revision.is_some() && self.requests_another_class(),
+                waiting: requested.waiting_switch,
+                successor: self.successor(),
+            },
+            keys,
+            exceptions,
+            observed,
         }
-
-        situation.items = items;
-        if let Some(own_revision) = own_revision {
-            self.note_own_access(&mut situation, own_revision, lookups, latest.as_deref());
-        }
-        self.note_edit(&mut situation);
-        situation.waiting_switch = waiting_switch;
-
-        if let Some(namespace) = subject.namespace {
-            if let Some((class, _)) = &self.requested {
-                situation.slips = slips::of(catalog, settings, class, namespace);
-            }
-            if self.former_class.is_none() {
-                situation.successor = successor(catalog, settings, namespace);
-            }
-        }
-        situation
     }
 
     fn render_requested(&self, lookups: &Lookups<'_>, latest: Option<&CompiledClass<'_>>) -> RequestedClass {
@@ -268,78 +295,39 @@ impl<'a> Wanted<'a> {
         }
     }
 
-    fn note_exceptions(&self, situation: &mut Situation, lookups: &Lookups<'_>) {
-        let Some(namespace) = self.subject.namespace else { return };
+    fn exceptions(&self, lookups: &Lookups<'_>) -> Exceptions {
+        let Some(namespace) = self.subject.namespace else { return Exceptions::default() };
         // What was looked up is newer. Keys that changed together with an exception must not reach its object.
         let is_looked_up = lookups.annotations.contains_key(EXCEPT_ANNOTATION);
         let annotations = if is_looked_up { lookups.annotations } else { namespace.annotations() };
-        situation.except(Exceptions::of(namespace.labels(), annotations));
+        Exceptions::of(namespace.labels(), annotations).in_namespace(self.subject.name)
     }
 
-    /// Adds what is known today about the objects and keys that the binding records.
-    fn note_records(&self, situation: &mut Situation, target: Target<'_>, lookups: &Lookups<'_>) {
-        let Self { catalog, settings, .. } = *self;
-        records::check_permits(situation, settings);
-        // Sources of copies and orphaned objects must not be deleted (class.md C51).
-        records::spare(situation, catalog, settings, target);
-        situation.undone =
-            self.undone.as_ref().and_then(|version| undone::contents(version, target, lookups, settings));
-        records::compare_keys(situation, settings, &target.variables(lookups, ""));
+    fn requests_another_class(&self) -> bool {
+        self.former_class.is_some() && self.requested.is_some()
     }
 
-    /// Adds what bad, missing and withdrawn keys mean for the items of `class`. `bad_values` are those of the requested
-    /// class, and take precedence.
-    fn note_key_problems(
+    /// The access that the own revision gives, and the facts about its items.
+    fn own_access(
         &self,
-        situation: &mut Situation,
-        class: &CompiledClass<'_>,
-        bad_values: Vec<BadValue>,
-        target: Target<'_>,
-        lookups: &Lookups<'_>,
-    ) {
-        let today = target.variables(lookups, "");
-        situation.bad_values = if bad_values.is_empty() { class.bad_values(&today) } else { bad_values };
-        situation.note_failed_items(class, &today);
-
-        let annotations = self.subject.namespace.map(ResourceExt::annotations);
-        let withdrawn = annotations.into_iter().flat_map(withdrawn_keys).collect();
-        records::note_withdrawn_keys(situation, class, self.settings, &withdrawn, &today);
-        records::note_elsewhere(situation, class, self.settings, target, &today.in_class(class.name()));
-    }
-
-    /// Adds the access that the namespace's own revision gives. Its items replace those of the requested class.
-    fn note_own_access(
-        &self,
-        situation: &mut Situation,
-        own_revision: &OwnRevision,
+        own: &OwnRevision,
         lookups: &Lookups<'_>,
         latest: Option<&CompiledClass<'_>>,
-    ) {
-        let Some(target) = self.target else { return };
-        situation.is_leaving_class = self.former_class.is_some() && self.requested.is_some();
-        let access = if situation.is_leaving_class {
-            own_revision.access_without_additions(target, lookups, self.settings, latest)
+    ) -> Option<(Rendering, ItemFacts)> {
+        if self.requests_another_class() {
+            own.access_without_additions(self.target?, lookups, self.settings, latest)
         } else {
-            own_revision.access(target, lookups, self.settings, latest)
-        };
-
-        let (rendering, items) = access.unzip();
-        situation.own_access = rendering.map(Arc::new);
-        situation.items = items.unwrap_or_default();
+            own.access(self.target?, lookups, self.settings, latest)
+        }
     }
 
-    /// Adds the class and its rollout history, which distinguish the failures of an edit from older failures.
-    fn note_edit(&self, situation: &mut Situation) {
-        let Some((name, Version::Whole(_, class))) = &self.requested else { return };
-        situation.class = Some(Arc::clone(class));
+    fn undone(&self, lookups: &Lookups<'_>) -> Option<Undone> {
+        undone::contents(self.undone.as_ref()?, self.target?, lookups, self.settings)
+    }
 
-        let Some(stored) = self.catalog.get(name) else { return };
-        let status = &stored.data["status"];
-        let recorded = |list: &str| serde_json::from_value(status["rolloutRecord"][list].clone()).unwrap_or_default();
-        situation.replaced_edits = recorded("replaced");
-        if let Ok(previous) = serde_json::from_value(status["rollout"]["previous"].clone()) {
-            situation.finished_revisions = Some([recorded("earlierRevisions"), vec![previous]].concat());
-        }
+    fn successor(&self) -> Option<Successor> {
+        let namespace = self.subject.namespace.filter(|_| self.former_class.is_none())?;
+        successor(self.catalog, self.settings, namespace)
     }
 
     /// The latest revision of the requested class, if the namespace has inputs that it can judge differently.

@@ -105,7 +105,7 @@ pub(super) fn objects<'a, C>(pass: &Pass<'a, C>, rank: Rank) -> Vec<&'a Desired>
 fn candidates<'a, C>(pass: &Pass<'a, C>) -> ApplyCandidates<'a> {
     let situation = pass.situation;
     let observed = &situation.observed;
-    let items = &situation.items;
+    let items = &situation.items.facts;
 
     match (pass.intent(), &observed.requested) {
         (Intent::Converge(_), Some((_, ClassState::Accepted(_, rendering)))) => {
@@ -123,7 +123,7 @@ fn candidates<'a, C>(pass: &Pass<'a, C>) -> ApplyCandidates<'a> {
         }
         // No class is applied, so the revision that the namespace already has decides about access.
         (Intent::Hold(..) | Intent::Depart(..), _) if observed.allows_writes(pass.intent()) => {
-            let following_keys = match &situation.own_access {
+            let following_keys = match &situation.switch.own_access {
                 Some(own) => own.desired.iter().chain(items.updated(own)).chain(items.limited()).collect(),
                 None => Vec::new(),
             };
@@ -203,7 +203,7 @@ fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal
 /// Adds to the message of a refusal which keys the item reads. If the refused field has an integer or a boolean as
 /// text, also suggests the *cast*: the template function, such as `| int`, that converts the text.
 fn with_input_hints<C>(pass: &Pass<'_, C>, object: &ObjectIdentity, message: String) -> String {
-    let items = &pass.situation.items;
+    let items = &pass.situation.items.facts;
     let Some(keys) = items.inputs.get(object) else { return message };
     let mut casts = items.lacking_casts.get(object).into_iter().flatten();
     let cast = casts.find(|(field, _)| message.contains(&format!(".{field}:")));

@@ -43,7 +43,7 @@ fn has_failed_successor<C>(pass: &Pass<'_, C>, old: &ObjectRecord) -> bool {
             return true;
         }
     }
-    pass.situation.unrendered_elsewhere.iter().any(|new| must_wait_for(pass, old, new, Reason::RenderFailed))
+    pass.situation.elsewhere.unrendered.iter().any(|new| must_wait_for(pass, old, new, Reason::RenderFailed))
 }
 
 /// Whether `old` must stay because `new`, which has failed for `reason`, may be its successor.
@@ -110,5 +110,5 @@ fn wanted_content<'p, C>(pass: &'p Pass<'_, C>, identity: &ObjectIdentity) -> Op
     {
         return Some(&*desired.manifest);
     }
-    pass.situation.lists_elsewhere.get(identity).map(|lists| &lists.wanted)
+    pass.situation.elsewhere.lists.get(identity).map(|lists| &lists.wanted)
 }

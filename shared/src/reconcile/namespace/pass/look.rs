@@ -75,7 +75,7 @@ fn of_lost_binding<'s>(situation: &'s Situation, intent: &Intent) -> Vec<&'s Obj
             || situation.unrecorded.iter().any(|seen| seen.identity == object.identity);
         lacks_record && !situation.exceptions.covers_object(&object.identity)
     };
-    situation.items.failed_access.iter().filter(is_lost).collect()
+    situation.items.facts.failed_access.iter().filter(is_lost).collect()
 }
 
 /// The objects that an interrupted pass may have created, and that the class no longer has. If they exist, they count
@@ -144,7 +144,7 @@ fn known_problems(situation: &Situation, intent: &Intent) -> Vec<Failure> {
         Intent::Converge(goal) => {
             let rendering = &goal.rendering;
             let of_class = rendering.partial.iter().map(|message| problem(Reason::ClassInvalid, message));
-            let of_inputs = situation.bad_values.iter().map(|bad| problem(Reason::RenderFailed, &bad.to_string()));
+            let of_inputs = situation.keys.bad_values.iter().map(|bad| problem(Reason::RenderFailed, &bad.to_string()));
             let of_items = rendering.waiting.iter().chain(&rendering.left_out).map(Waiting::failure);
             of_class.chain(of_inputs).chain(of_items).collect()
         }

@@ -50,7 +50,7 @@ fn needs_finalizer<C>(pass: &Pass<'_, C>) -> bool {
 /// that cannot be applied.
 pub(super) async fn remove_unearned_label(pass: &mut Pass<'_, impl Cluster>, found: &ReadResults) -> Result<(), Stop> {
     let observed = &pass.situation.observed;
-    let new_class_lacks_guardrail = pass.situation.waiting_switch.as_ref().is_some_and(|switch| switch.lacks_guardrail);
+    let new_class_lacks_guardrail = pass.situation.switch.waiting.as_ref().is_some_and(|switch| switch.lacks_guardrail);
     let is_unearned = match pass.intent() {
         // The namespace was deleted and created again.
         Intent::Renew(_) => true,

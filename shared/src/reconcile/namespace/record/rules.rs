@@ -170,7 +170,9 @@ fn successor_is_unknown(case: &Case<'_>) -> bool {
 }
 
 fn may_wait_for_successor(Case { record, situation, .. }: &Case<'_>) -> bool {
-    record.rank() != Rank::Grant && !situation.left_their_list.contains(record.object()) && !situation.observed.unpaced
+    record.rank() != Rank::Grant
+        && !situation.items.left_their_list.contains(record.object())
+        && !situation.observed.unpaced
 }
 
 /// An earlier release could adopt that account. Now a class only sets fields on it.

@@ -79,7 +79,7 @@ impl Records {
         // withdrawn.
         let keeps_all = matches!(intent, Intent::Depart(_, departure) if departure.on_delete == OnDelete::Orphan);
         let keeps_withdrawn_access = |record: &ObjectRecord| {
-            record.leaves_as_it_is(situation, intent) && access.no_longer_gives(record, &situation.items)
+            record.leaves_as_it_is(situation, intent) && access.no_longer_gives(record, &situation.items.facts)
         };
         if keeps_all || self.objects.iter().any(keeps_withdrawn_access) {
             return;
@@ -87,7 +87,7 @@ impl Records {
 
         let mut values = access.values.clone();
         if self.objects.iter().any(|object| object.rank() == Rank::Grant && object.lifecycle.fate() == Fate::Wait) {
-            values.extend(situation.unchanged_keys.clone());
+            values.extend(situation.keys.unchanged.clone());
         }
         self.values = Some(values);
     }
@@ -97,7 +97,7 @@ impl Records {
         if !situation.observed.allows_writes(intent) {
             return;
         }
-        for (identity, lists) in &situation.lists_elsewhere {
+        for (identity, lists) in &situation.elsewhere.lists {
             if let Some(ObjectRecord { extras, .. }) = self.object_mut(identity) {
                 extras.lost.retain(|element| !lists.lost.contains(element));
                 extras.lost.extend(lists.lost.iter().cloned());
@@ -119,7 +119,7 @@ impl Records {
         for object in self.objects.iter_mut().filter(|object| object.state == State::Reserved) {
             object.state = state_of(&object.identity).unwrap_or(State::Reserved);
         }
-        for object in &situation.items.failed_access {
+        for object in &situation.items.facts.failed_access {
             if let (None, Some(state)) = (self.object(&object.identity), state_of(&object.identity)) {
                 self.objects.push(ObjectRecord { state, ..ObjectRecord::new(object, home) });
             }
@@ -201,7 +201,7 @@ impl Records {
 
     /// Finds what an undo removes. What waits for its turn already belongs to an earlier removal.
     fn note_undone(&mut self, situation: &Situation) {
-        let Some(undone) = &situation.undone else { return };
+        let Some(undone) = &situation.edit.undone else { return };
         self.undone = Some(undone.revision);
         let objects = self.objects.iter_mut().filter(|object| undone.objects.contains(&object.identity));
         let fields = self

@@ -105,7 +105,7 @@ pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClas
     note_ready(status, &binding.spec.class_name, observed, end);
     note_scope(observed, status);
     note_access(status, observed, end);
-    note_slips(status, observed, &end.situation.slips);
+    note_slips(status, observed, &end.situation.keys.slips);
     waiting::note(&mut binding, end.records, *turn, observed.now);
     Some(binding)
 }

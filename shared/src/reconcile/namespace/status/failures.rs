@@ -42,7 +42,7 @@ pub(super) fn record(
 /// Sets `before` in the items whose failure is old.
 fn mark_old_failures(items: &mut [FailedItem], situation: &Situation, revision: Revision) {
     let Some(stored) = situation.observed.status() else { return };
-    let is_of_this_rollout = |other: Revision| other == revision || situation.replaced_edits.contains(&other);
+    let is_of_this_rollout = |other: Revision| other == revision || situation.edit.replaced.contains(&other);
 
     let Some(recorded) = stored.failures() else {
         // An earlier release records no items, only the revision with which the whole namespace began to fail. So all
@@ -66,8 +66,7 @@ fn mark_old_failures(items: &mut [FailedItem], situation: &Situation, revision: 
 
     // Recorded failures become old only if their revision was finished. A namespace that missed an undo still has the
     // failures of the undone revision, and those must count again. Outside a rollout, every revision counts as finished.
-    let was_finished =
-        situation.finished_revisions.as_ref().is_none_or(|finished| finished.contains(&recorded.revision));
+    let was_finished = situation.edit.finished.as_ref().is_none_or(|finished| finished.contains(&recorded.revision));
     let recorded_before_rollout = was_finished && !is_of_this_rollout(recorded.revision);
     for item in items {
         let Some(entry) = recorded.items.iter().find(|entry| entry.is_same_item(item)) else { continue };
@@ -98,7 +97,7 @@ impl AppliedClass<'_> {
         if let Some(item) = unrendered.find(|item| item.failure() == *failure) {
             return self.item_of_object(&item.kind, item.name.as_deref(), reason);
         }
-        if let Some(bad) = self.situation.bad_values.iter().find(|bad| bad.to_string() == failure.message) {
+        if let Some(bad) = self.situation.keys.bad_values.iter().find(|bad| bad.to_string() == failure.message) {
             let readers = self.definitions(|item| item.reads_input(&bad.name));
             return failed_item(format!("the input {}", bad.name), reason, &readers);
         }
@@ -132,13 +131,13 @@ impl AppliedClass<'_> {
     /// The selected items as the class defines them, with their variables not filled in. So their hash changes with an
     /// edit of the class, and not with a label or annotation of the namespace that they read.
     fn definitions(&self, is_wanted: impl Fn(&CompiledItem<'_>) -> bool) -> Value {
-        let all = self.situation.class.iter().flat_map(|class| class.items());
+        let all = self.situation.edit.class.iter().flat_map(|class| class.items());
         all.filter(|item| is_wanted(item)).map(CompiledItem::definition).collect()
     }
 
     /// What the class sets on the namespace and on its account `default`.
     fn fields(&self) -> Value {
-        let metadata = self.situation.class.as_ref().map(|class| class.namespace_metadata());
+        let metadata = self.situation.edit.class.as_ref().map(|class| class.namespace_metadata());
         json!([metadata, self.rendering.account.as_ref().map(|account| &account.hash)])
     }
 }

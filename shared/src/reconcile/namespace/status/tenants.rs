@@ -6,10 +6,10 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
     api::{BindingStatus, conditions, get_condition},
-    class::{CompiledClass, rank::Rank, variables::Variables},
-    names::{DRIFT_ANNOTATION, GUARDED_PREFIX, ITEM_CLASS_ANNOTATION},
+    class::rank::Rank,
+    names::{DRIFT_ANNOTATION, ITEM_CLASS_ANNOTATION},
     reason::Reason,
-    reconcile::namespace::{ClassState, Progress, Rendering, Situation, Step, Waiting},
+    reconcile::namespace::{Progress, Situation, Step},
     text::first_few,
 };
 
@@ -40,7 +40,7 @@ impl Situation {
             let is_inside = object.namespace.as_ref() == Some(name);
             if is_inside { object.readable() } else { object.kind.clone() }
         });
-        let affected_names: BTreeSet<String> = objects.chain(self.failed_items.clone()).collect();
+        let affected_names: BTreeSet<String> = objects.chain(self.items.failed.clone()).collect();
 
         let affected = if affected_names.is_empty() {
             String::new()
@@ -52,39 +52,11 @@ impl Situation {
         Some((new_reason, format!("{meaning}{affected}{wait} A cluster admin sees more with: nsclass explain {name}")))
     }
 
-    /// Notes the items that cannot be applied, with the keys that the namespace lacks for them.
-    pub(crate) fn note_failed_items(&mut self, class: &CompiledClass<'_>, variables: &Variables<'_>) {
-        let describe = |failed: &Waiting| {
-            let of_kind = || class.items().iter().filter(|item| item.gvk().group_kind() == failed.kind);
-            let is_local = of_kind().all(|item| item.target().is_none());
-            let name = if is_local { failed.name.as_ref() } else { None };
-            let items = of_kind().filter(|item| {
-                item.constant(&["metadata", "name"]).is_none_or(|constant| Some(constant) == failed.name)
-            });
-            let keys: BTreeSet<String> = items.flat_map(|item| item.lacking_keys(variables)).collect();
-
-            let mut words = vec![failed.kind.kind.clone()];
-            words.extend(name.cloned());
-            if !keys.is_empty() {
-                words.push(format!("(the namespace lacks {})", first_few(keys, ", ")));
-            }
-            words.join(" ")
-        };
-
-        self.failed_items = self
-            .rendering()
-            .iter()
-            .flat_map(|rendering| rendering.waiting.iter().chain(&rendering.left_out))
-            .map(describe)
-            .collect();
-        self.failed_items.extend(self.bad_values.iter().map(|bad| format!("the key {GUARDED_PREFIX}{}", bad.name)));
-    }
-
     /// The apply of a locked object from an included class, with the name of that class for the message of the lock.
     /// The name is not part of the manifest or its hash, so it never causes a write.
     pub fn with_item_class(&self, step: &Step) -> Option<Step> {
         let Step::Apply { object, manifest, precondition, force } = step else { return None };
-        let class = self.rendering()?.included.get(&object.identity)?;
+        let class = self.observed.rendering()?.included.get(&object.identity)?;
         let is_locked = Rank::of(&object.identity.group, &object.identity.kind) != Rank::Plain
             && !manifest["metadata"]["annotations"][DRIFT_ANNOTATION].is_null();
         if !is_locked {
@@ -94,14 +66,6 @@ impl Situation {
         let mut manifest = manifest.clone();
         Arc::make_mut(&mut manifest)["metadata"]["annotations"][ITEM_CLASS_ANNOTATION] = class.as_str().into();
         Some(Step::Apply { object: object.clone(), manifest, precondition: precondition.clone(), force: *force })
-    }
-
-    fn rendering(&self) -> Option<&Rendering> {
-        if let Some((_, ClassState::Accepted(_, rendering))) = &self.observed.requested {
-            Some(rendering)
-        } else {
-            None
-        }
     }
 }
 

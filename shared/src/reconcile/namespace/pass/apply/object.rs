@@ -220,7 +220,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
         if self.is_doubtful {
             return Ok(Applied::NotRepaired);
         }
-        if self.pass.situation.is_leaving_class && self.desired.rank() == Rank::Grant {
+        if self.pass.situation.switch.is_leaving_class && self.desired.rank() == Rank::Grant {
             return Err(Break::Fail(self.while_switch_waits("it is not created again")));
         }
 
@@ -285,7 +285,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
     /// drift, except for a grant whose access may have been withdrawn since the backup.
     fn stays_as_restored(&self, live: &LiveObject) -> bool {
         let is_restored = live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|uid| uid != self.namespace_uid());
-        let may_give_more = self.desired.rank() == Rank::Grant && self.pass.situation.has_changed_keys;
+        let may_give_more = self.desired.rank() == Rank::Grant && self.pass.situation.keys.has_changed;
         is_restored && !self.repairs() && !may_give_more
     }
 
@@ -584,7 +584,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
 
     /// Why the operator itself refuses to send the manifest, if it does. A role binding can then only lose subjects.
     fn own_refusal(&self) -> Option<Refusal> {
-        let (reason, message) = if self.pass.situation.unpermitted.contains(&self.desired.identity) {
+        let (reason, message) = if self.pass.situation.elsewhere.unpermitted.contains(&self.desired.identity) {
             (Reason::ApplyFailed, "policy.permit no longer allows it")
         } else if matches!(self.fallback(), Some(Fallback::SubjectsOnly { .. })) {
             (Reason::RenderFailed, "it keeps its role, and gains no subject")
@@ -604,7 +604,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
     }
 
     fn fallback(&self) -> Option<&Fallback<Desired>> {
-        self.pass.situation.items.fallback(&self.desired.identity)
+        self.pass.situation.items.facts.fallback(&self.desired.identity)
     }
 
     fn repairs(&self) -> bool {

@@ -39,7 +39,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
             }
             Outcome::Read(None) => {
                 self.findings.holders = Some(Holders::default());
-                if self.pass.situation.is_leaving_class {
+                if self.pass.situation.switch.is_leaving_class {
                     // The role binding is gone, and is not created again while the namespace waits for its new class.
                     // This flag makes the next pass read the role binding instead of trusting its record. That matters
                     // if the namespace returns to its old class.
@@ -98,7 +98,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
                 _ => break false,
             }
         };
-        if update.patch_has_failed && self.pass.situation.is_leaving_class {
+        if update.patch_has_failed && self.pass.situation.switch.is_leaving_class {
             // Request a retry of the failed patch. The reported failure only says why the namespace waits for its new
             // class (see `while_switch_waits`), and that reason may not cause a retry.
             self.pass.progress.retry_later();
@@ -107,8 +107,8 @@ impl<C: Cluster> Applier<'_, '_, C> {
         // Report the holders. Named subjects are holders too if the live role differs from the role in the manifest, or
         // if the role binding may only lose subjects. In the second case the manifest gives no access: it only lists
         // the subjects that need not be removed yet.
-        let only_loses_subjects =
-            self.pass.situation.is_leaving_class || matches!(self.fallback(), Some(Fallback::SubjectsOnly { .. }));
+        let only_loses_subjects = self.pass.situation.switch.is_leaving_class
+            || matches!(self.fallback(), Some(Fallback::SubjectsOnly { .. }));
         let mut holders: Vec<&Value> = Vec::new();
         if access_remains || only_loses_subjects {
             holders.extend(unnamed);

@@ -1,0 +1,49 @@
+//! The edit that a namespace gets, and those before it. They tell the failures of an edit from older ones.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use crate::{
+    api::{FieldId, Revision},
+    catalog::Catalog,
+    class::CompiledClass,
+    identity::ObjectIdentity,
+    reconcile::namespace::Version,
+};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Edit {
+    /// The revision of the requested class that is due, if all of it can be applied.
+    pub(crate) class: Option<Arc<CompiledClass<'static>>>,
+    /// The unfinished edits that the rollout of the requested class has replaced (class.md C72).
+    pub(crate) replaced: Vec<Revision>,
+    /// During a rollout of the requested class: the revisions that all its namespaces had, and that were not taken back.
+    pub(crate) finished: Option<Vec<Revision>>,
+    pub(crate) undone: Option<Undone>,
+}
+
+/// The revision that an undo takes from the namespace, and what it gives there. That does not wait for the pace
+/// (class.md C47).
+#[derive(Clone, Debug)]
+pub(crate) struct Undone {
+    pub(crate) revision: Revision,
+    pub(crate) objects: BTreeSet<ObjectIdentity>,
+    /// The labels and annotations of the namespace.
+    pub(crate) keys: BTreeSet<FieldId>,
+}
+
+impl Edit {
+    pub(crate) fn of(catalog: &dyn Catalog, requested: Option<&(&str, Version)>, undone: Option<Undone>) -> Self {
+        let Some((name, Version::Whole(_, class))) = requested else { return Self { undone, ..Self::default() } };
+        let stored = catalog.get(name);
+        let status = stored.as_ref().map_or(&serde_json::Value::Null, |stored| &stored.data["status"]);
+
+        let recorded = |list: &str| serde_json::from_value(status["rolloutRecord"][list].clone()).unwrap_or_default();
+        let previous = serde_json::from_value(status["rollout"]["previous"].clone()).ok();
+        Self {
+            class: Some(Arc::clone(class)),
+            replaced: recorded("replaced"),
+            finished: previous.map(|previous| [recorded("earlierRevisions"), vec![previous]].concat()),
+            undone,
+        }
+    }
+}

@@ -1,0 +1,24 @@
+//! What a namespace has while it cannot get the class that it requests (class.md C50, C66).
+
+use std::sync::Arc;
+
+use crate::{catalog::Successor, reconcile::namespace::Rendering};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Switch {
+    /// The access that the own revision gives with today's keys, if no class can be applied.
+    pub(crate) own_access: Option<Arc<Rendering>>,
+    /// Whether it asks for another class, and keeps its revision until that can be applied. Access then only shrinks.
+    pub(crate) is_leaving_class: bool,
+    pub(crate) waiting: Option<WaitingSwitch>,
+    pub(crate) successor: Option<Successor>,
+}
+
+/// A switch to a class whose inputs are not valid yet. The namespace keeps its revision meanwhile (class.md C50, rule
+/// 4).
+#[derive(Clone, Debug)]
+pub(crate) struct WaitingSwitch {
+    pub(crate) message: String,
+    /// Whether a guardrail of the new class cannot be rendered.
+    pub(crate) lacks_guardrail: bool,
+}
