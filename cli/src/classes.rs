@@ -16,3 +16,8 @@ pub(crate) fn classes(client: &Client) -> Api<DynamicObject> {
 pub(crate) async fn class(client: &Client, name: &str) -> Result<DynamicObject> {
     classes(client).get(name).await.with_context(|| format!("NamespaceClass {name}"))
 }
+
+/// Whether the class has `spec.rollout.paused`.
+pub(crate) fn is_paused(class: &DynamicObject) -> bool {
+    class.data["spec"]["rollout"]["paused"] == true
+}

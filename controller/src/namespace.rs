@@ -4,13 +4,7 @@
 //! Start reading in [`reconcile`]. It collects the facts with [`observe`] and passes them to `nsclass_shared::reconcile::namespace`,
 //! which makes all decisions. [`execute`] sends the resulting requests to the API server.
 //!
-//! The modules use these terms:
-//! - The **binding** is the `NamespaceClassBinding` of a namespace. Its **inventory** lists the managed objects.
-//! - The **scope** is the set of namespaces that this instance manages. A **verdict** says whether a namespace is in
-//!   scope.
-//! - The **basis** is a namespace with its binding and its classes. The **situation** adds all other facts.
-//! - A **pass** is one run of the plan. It asks for one **step** at a time, usually a request, and gets its
-//!   **outcome**.
+//! [`nsclass_shared::reconcile`] has the glossary.
 
 mod cluster;
 mod confirm;

@@ -65,7 +65,7 @@ pub struct Home {
     pub finalizers: BTreeMap<String, String>,
     /// Why a quota is not known to be enforced.
     pub unenforced: BTreeMap<String, String>,
-    /// The errors of writes that failed. These are not planned again.
+    /// The errors of writes that failed. These are not tried again.
     pub failed: BTreeMap<String, String>,
     /// Whether a namespace may still appear, because a request to create it got no answer.
     pub is_in_doubt: bool,

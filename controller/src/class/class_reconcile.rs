@@ -1,7 +1,7 @@
 //! Reconciles classes: writes their finalizers, revisions and statuses, and limits how often.
 //!
-//! A [`ClassPass`] decides what to write, without I/O. A **revision** is a version of a class that is saved in a
-//! `ControllerRevision`. The objects of a class are not applied here, but by the reconcile of each namespace.
+//! A [`ClassPass`] decides what to write, without I/O. The objects of a class are not applied here, but by the
+//! reconcile of each namespace.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -19,6 +19,7 @@ use kube::{
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition, v1alpha1::NamespaceClass},
     backoff::random,
+    catalog::has_finalizer,
     mutex::lock,
     names,
     reason::{Reason, Remark},
@@ -200,7 +201,7 @@ async fn reconcile(context: &Context, memory: &ClassMemory, name: &str) -> Resul
     memory.note_included(name, included_versions(context, name));
     if let Some(next) = memory.next_count(name)
         && !deleting
-        && classes::is_protected(&class)
+        && has_finalizer(&class)
     {
         // After an edit of the class, each of its bindings enqueues it again. Counting all bindings each time would
         // take quadratic time, also if the result stays the same.
@@ -321,7 +322,8 @@ async fn write(
     let stored_before = lock(&memory.revisions).insert(name.clone(), wanted.clone());
     if stored_before != Some(wanted) {
         let namespace = &context.settings().config.operator_namespace;
-        let stored = context.classes.revisions.keep(namespace, &name, &outcome.revisions, || pass.specs()).await;
+        let stored =
+            context.classes.revisions.store_wanted(namespace, &name, &outcome.revisions, || pass.specs()).await;
         if let Err(error) = stored {
             lock(&memory.revisions).remove(&name);
             return Err(NotWritten { write: Write::Revision, error });

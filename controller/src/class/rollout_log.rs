@@ -1,7 +1,6 @@
 //! Logs the course of a rollout, from the difference between two statuses of a class (class.md C136).
 //!
-//! A **rollout** gives a new revision of a class to its namespaces in steps. One write of the status can pass several
-//! milestones, and each gets a log line.
+//! One write of the status can pass several milestones, and each gets a log line.
 
 use nsclass_shared::{
     api::{ClassStatus, conditions, get_condition},

@@ -1,8 +1,8 @@
-//! Connects the plan to the real API server during one reconcile of a namespace.
+//! Connects the pass to the real API server during one reconcile of a namespace.
 //!
-//! The plan does no I/O. It calls the trait [`Cluster`] for each request, and [`RealCluster`] implements that trait.
+//! The pass does no I/O. It calls the trait [`Cluster`] for each request, and [`RealCluster`] implements that trait.
 //!
-//! The futures of requests are large, so each is boxed here. Otherwise they become part of every future of the plan,
+//! The futures of requests are large, so each is boxed here. Otherwise they become part of every future of the pass,
 //! and an unoptimised build, which keeps a copy for each `await`, fills the stack of its thread.
 
 use std::time::Duration;
@@ -95,8 +95,8 @@ impl Cluster for RealCluster<'_> {
 }
 
 impl RealCluster<'_> {
-    /// Checks that the cached inputs of the plan still match the API server, and collects the facts again if they do
-    /// not. `binding` is the last binding that the plan has written.
+    /// Checks that the cached inputs of the pass still match the API server, and collects the facts again if they do
+    /// not. `binding` is the last binding that the pass has written.
     async fn compare_with_live(&self, binding: Option<&NamespaceClassBinding>) -> Result<Confirmation, ObserveError> {
         let Self { context, name, cached, check_all, .. } = *self;
         let live = confirm::read(context, name, Some(cached)).await?;
@@ -104,7 +104,7 @@ impl RealCluster<'_> {
             return Ok(Confirmation::Confirmed);
         }
 
-        tracing::debug!(namespace = name, "the caches are behind; planning again");
+        tracing::debug!(namespace = name, "the caches are behind; starting again");
         let verdict = observe::verdict(context, name, &live);
         let situation = observe(context, name, &live, verdict, check_all, self.drift.clone()).await?;
         Ok(Confirmation::Changed(situation.into()))

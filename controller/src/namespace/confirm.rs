@@ -13,7 +13,7 @@ use nsclass_shared::{api::v1alpha1::NamespaceClass, reconcile::namespace::Basis}
 use super::observe::{ObserveError, live_namespace};
 use crate::state::{classes, context::Context};
 
-/// Reads the live basis of the namespace `name`. If a plan has `used` a cached basis, the classes of that basis are
+/// Reads the live basis of the namespace `name`. If a pass has `used` a cached basis, the classes of that basis are
 /// read too, so that the caller can compare them.
 pub(super) async fn read(context: &Context, name: &str, used: Option<&Basis>) -> Result<Basis, ObserveError> {
     // After a restore of etcd, the API server can return an older state than before. Do not rely on reads while such a

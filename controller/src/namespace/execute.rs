@@ -1,7 +1,7 @@
-//! Executes the steps of a plan. The plan decides what to do and does no I/O. This module turns each [`Step`] into
-//! requests to the API server, and turns the response into an [`Outcome`] for the plan.
+//! Executes the steps of a pass. The pass decides what to do and does no I/O. This module turns each [`Step`] into
+//! requests to the API server, and turns the response into an [`Outcome`] for the pass.
 //!
-//! Two outcomes occur throughout: `Stale` means that the facts of the plan are outdated, so the reconcile must start
+//! Two outcomes occur throughout: `Stale` means that the facts of the pass are outdated, so the reconcile must start
 //! again. `Read(None)` means that the object does not exist, also in response to a deletion or a patch.
 
 mod apply;
@@ -201,7 +201,7 @@ async fn merge(context: &Context, log: WriteLog<'_>, object: &ObjectRef, patch: 
     let is_host_update = action == Action::Update && Host::of(&object.identity).is_some();
     let outcome = if is_host_update {
         // A host is an existing object on which a class only sets some fields. Return the whole object, so that the
-        // plan can check whether admission has changed these fields.
+        // pass can check whether admission has changed these fields.
         let stored = |whole| Outcome::Read(Some(LiveObject { whole: json!(whole), ..LiveObject::default() }.into()));
         let request = api.patch(name, &params, &patch);
         log.send(&object.identity, request, ResourceExt::resource_version).await.map(stored)

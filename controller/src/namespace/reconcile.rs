@@ -1,6 +1,6 @@
 //! Takes namespaces from the queue and reconciles them.
 //!
-//! A reconcile observes the namespace, runs a **pass** ([`namespace::reconcile`], which decides on the requests), and
+//! A reconcile observes the namespace, runs a pass ([`namespace::reconcile`], which decides on the requests), and
 //! concludes: it reports the result in metrics, events and the log, and schedules the next reconcile.
 
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc, time::Duration};
@@ -27,7 +27,7 @@ use crate::{
         workers::{Worker, Workers},
     },
     state::{
-        context::{Context, class_of},
+        context::{Context, class_or_empty},
         drift::PossibleDrift,
         retry_state, worker,
     },
@@ -73,7 +73,7 @@ pub async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationTok
 /// highest, so that warnings have these fields under every filter.
 fn span(context: &Context, name: &str) -> Span {
     let scope = context.scope.handle().load();
-    let class = match scope.namespace(name).map(|namespace| class_of(namespace).to_owned()) {
+    let class = match scope.namespace(name).map(|namespace| class_or_empty(namespace).to_owned()) {
         Some(requested) if !requested.is_empty() => Some(requested),
         _ => context.bindings.read(name, |binding| binding.spec.class_name.clone()),
     };
@@ -315,7 +315,7 @@ fn schedule_next_reconcile(
         }
         Requeue::At(at) => {
             let wait = at.duration_since(jiff::Timestamp::now()).max(jiff::SignedDuration::ZERO).unsigned_abs();
-            // Add a second, because the plan uses a clock of whole seconds.
+            // Add a second, because the pass uses a clock of whole seconds.
             context.namespace_queue.add_at(name, Instant::now() + wait + Duration::from_secs(1));
             // The wait can take days. The queue keeps the earlier of the two times.
             schedule_check(context, name);

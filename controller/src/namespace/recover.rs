@@ -1,6 +1,6 @@
 //! Searches for the objects of a namespace by label (class.md C45).
 //!
-//! Normally the **inventory** in the binding lists these objects. A search lists every kind in use, which is expensive,
+//! Normally the inventory in the binding lists these objects. A search lists every kind in use, which is expensive,
 //! so it runs only after the inventory was lost or damaged.
 
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ use nsclass_shared::{
 use crate::{api::seen::Seen, leader::connect::metadata_only, state::context::Context};
 
 /// All objects with our labels for this namespace, of every kind that a class or an inventory names. Others can copy
-/// these labels, so the plan then checks who owns each object.
+/// these labels, so the pass then checks who owns each object.
 ///
 /// If the namespace `is_gone`, this finds the objects that were created for it in other namespaces or cluster-wide.
 /// These objects are cleaned up regardless of the scope (class.md C42).

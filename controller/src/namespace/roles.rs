@@ -1,6 +1,6 @@
 //! Checks that the role of a role binding exists, and that the API server would accept the role binding (class.md C50).
 //!
-//! The plan asks for a **trial**, which is a dry run of the new role binding, before it deletes the old role binding.
+//! The pass asks for a **trial**, which is a dry run of the new role binding, before it deletes the old role binding.
 
 use std::sync::Arc;
 

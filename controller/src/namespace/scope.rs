@@ -12,7 +12,7 @@ use nsclass_shared::{
     scope::{Change, WatchedNamespace},
 };
 
-use crate::state::context::{Context, class_of};
+use crate::state::context::{Context, class_or_empty};
 
 /// The flow (a lane of the work queue) for namespaces that are enqueued because the scope changed or the watch listed
 /// all namespaces again. There may be thousands, so they are not urgent.
@@ -32,7 +32,7 @@ pub fn on_change(context: &Context, change: &Change) {
         }
     }
 
-    let class = namespace.as_ref().map_or("", |namespace| class_of(namespace));
+    let class = namespace.as_ref().map_or("", |namespace| class_or_empty(namespace));
     if !class.is_empty() {
         context.class_queue.add(class);
     }
@@ -106,7 +106,7 @@ pub(crate) fn count_without_class(context: &Context) -> usize {
     let scope = context.scope.handle().load_full();
     let settings = context.settings();
     let lacks_class = |namespace: &WatchedNamespace| {
-        class_of(namespace).is_empty() && namespace.metadata.deletion_timestamp.is_none()
+        class_or_empty(namespace).is_empty() && namespace.metadata.deletion_timestamp.is_none()
     };
 
     let unreserved = scope.matching().filter(|name| !settings.is_reserved(name));

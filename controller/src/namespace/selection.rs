@@ -24,7 +24,7 @@ use tokio::time::Instant;
 use super::{confirm, observe, workers::Worker};
 use crate::{
     change_log::{Change, log_namespace_change},
-    state::context::{Context, WatchedNamespace, class_of},
+    state::context::{Context, WatchedNamespace, class_or_empty},
 };
 
 /// When to try again after the API server refused to change a label.
@@ -59,7 +59,7 @@ pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
     for namespace in scope.namespaces() {
         // A namespace that this class no longer selects has waited for the status of the class. It needs a reconcile
         // even if its label stays.
-        let has_waited = class_of(namespace) == name && is_deselected(&context.classes, &settings, namespace);
+        let has_waited = class_or_empty(namespace) == name && is_deselected(&context.classes, &settings, namespace);
         if has_waited || label_change(context, &scope, namespace).is_some() {
             context.namespace_queue.add_to(name, &namespace.name_any());
         }
@@ -71,7 +71,7 @@ pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
 pub(super) async fn assign(context: &Context, scope: &Snapshot, name: &str, worker: &mut Worker) -> bool {
     let Some(cached) = scope.namespace(name) else { return false };
     let Some(label) = label_change(context, scope, cached) else { return false };
-    if class_of(cached).is_empty() {
+    if class_or_empty(cached).is_empty() {
         return write_label(context, name, cached, &label, worker).await;
     }
 
@@ -81,7 +81,7 @@ pub(super) async fn assign(context: &Context, scope: &Snapshot, name: &str, work
         return false;
     };
     let Some(namespace) = &live.namespace else { return false };
-    if class_of(namespace) != class_of(cached) {
+    if class_or_empty(namespace) != class_or_empty(cached) {
         return true;
     }
 
@@ -112,7 +112,7 @@ async fn write_label(
     let request = async {
         let written = api.patch_metadata(name, &params, &Patch::Merge(patch)).await?;
         if written.resource_version() != namespace.resource_version() {
-            log_label(name, class_of(namespace), label.as_str());
+            log_label(name, class_or_empty(namespace), label.as_str());
         }
         Ok(())
     };
@@ -138,7 +138,7 @@ async fn write_label(
             if previous_error.is_none() {
                 tracing::warn!(
                     namespace = name,
-                    class = label.as_str().unwrap_or(class_of(namespace)),
+                    class = label.as_str().unwrap_or(class_or_empty(namespace)),
                     error,
                     "could not set the class label; retrying"
                 );

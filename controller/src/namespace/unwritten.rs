@@ -4,7 +4,7 @@ use nsclass_shared::reconcile::namespace::{Outcome, Step};
 use tokio::time::Instant;
 
 use crate::state::{
-    context::{Context, class_of},
+    context::{Context, class_or_empty},
     failed_writes::{Age, Write},
 };
 
@@ -30,7 +30,7 @@ pub(super) fn note_up_to_date(context: &Context, namespace: &str) {
 
 /// Enqueues the class that the namespace requests, and the one that its binding still names.
 fn enqueue_classes(context: &Context, name: &str) {
-    let requested = context.namespace(name).map(|namespace| class_of(&namespace).to_owned());
+    let requested = context.namespace(name).map(|namespace| class_or_empty(&namespace).to_owned());
     let bound = context.bindings.read(name, |binding| binding.spec.class_name.clone());
     for class in requested.iter().chain(&bound).filter(|class| !class.is_empty()) {
         context.class_queue.add(class);

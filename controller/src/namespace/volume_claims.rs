@@ -1,4 +1,4 @@
-//! Finds the `PersistentVolumeClaims` that Kubernetes would delete together with their owner (class.md C48). The plan
+//! Finds the `PersistentVolumeClaims` that Kubernetes would delete together with their owner (class.md C48). The pass
 //! asks for these claims before it deletes the owner, so that no data is lost.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;

@@ -25,8 +25,14 @@ use crate::{
 pub use nsclass_shared::scope::WatchedNamespace;
 
 /// The class that a namespace requests, or an empty string.
-pub fn class_of(namespace: &WatchedNamespace) -> &str {
+pub(crate) fn class_or_empty(namespace: &WatchedNamespace) -> &str {
     namespace.labels().get(names::CLASS_LABEL).map_or("", String::as_str)
+}
+
+/// The class that a namespace requests, or an empty string.
+#[deprecated(since = "0.12.0", note = "use `nsclass_shared::catalog::class_of`")]
+pub fn class_of(namespace: &WatchedNamespace) -> &str {
+    class_or_empty(namespace)
 }
 
 /// The metadata of a watched CRD.

@@ -1,7 +1,7 @@
-//! Keeps the revisions of classes as `ControllerRevision`s in the operator's namespace (class.md C71).
+//! Stores the revisions of classes as `ControllerRevision`s in the operator's namespace (class.md C71).
 //!
 //! A revision has the specs of the class and of all classes that it includes. It has no owner reference, so that a
-//! class that is created again finds its history. The leader remembers those that are in use, and records them again if
+//! class that is created again finds its history. The leader caches those that are in use, and stores them again if
 //! they are deleted.
 //!
 //! A [`Revision`] is the hash of these specs. The field `revision` of a `ControllerRevision` is its **number**, which
@@ -65,7 +65,7 @@ impl Revisions {
         if cached.is_none() {
             let found = self.api(namespace).get_if_exists(&revision.object_name(class)).await?;
             if let Some(Value::Object(specs)) = found.and_then(|found| found.data).map(|data| data.0) {
-                cached = Some(self.remember(class, revision, specs));
+                cached = Some(self.add_to_cache(class, revision, specs));
             }
         }
         Ok(cached.map(|cached| cached.parts.get_or_init(|| parse_revision(&cached.specs).into()).clone()))
@@ -78,7 +78,7 @@ impl Revisions {
     }
 
     /// Makes sure that the `wanted` revisions of a class are stored. `specs` returns the specs of the latest revision.
-    pub(crate) async fn keep(
+    pub(crate) async fn store_wanted(
         &self,
         namespace: &str,
         class: &str,
@@ -100,7 +100,7 @@ impl Revisions {
         for (revision, cached) in &missing {
             tracing::warn!(class, %revision, "a revision in use was deleted; recording it again");
             let cached_specs: BTreeMap<String, Value> = cached.specs.clone().into_iter().collect();
-            self.record(namespace, class, *revision, &cached_specs, &wanted.used).await?;
+            self.store_as_latest(namespace, class, *revision, &cached_specs, &wanted.used, None).await?;
         }
 
         if let Some(cached) = lock(&self.cache).get_mut(class) {
@@ -110,9 +110,9 @@ impl Revisions {
         // Store the latest revision. A restored revision took the highest number, so the latest then needs a new one.
         let Some(last) = wanted.last else { return Ok(()) };
         if wanted.is_new || !missing.is_empty() || find(last).is_none() {
-            self.store(namespace, class, last, &specs(), &wanted.used, Some(wanted)).await?;
+            self.store_as_latest(namespace, class, last, &specs(), &wanted.used, Some(wanted)).await?;
         } else if self.cached(class, last).is_none() {
-            self.remember(class, last, specs().into_iter().collect());
+            self.add_to_cache(class, last, specs().into_iter().collect());
         }
 
         // Update the annotations with the progress of rollouts.
@@ -132,7 +132,7 @@ impl Revisions {
         Ok(())
     }
 
-    /// Records `specs` as the latest revision of a class. Deletes old revisions, except those that are `used`.
+    /// Stores `specs` as the latest revision of a class. Deletes old revisions, except those that are `used`.
     ///
     /// # Errors
     /// A request failed.
@@ -144,12 +144,12 @@ impl Revisions {
         specs: &BTreeMap<String, Value>,
         used: &BTreeSet<Revision>,
     ) -> Result<(), kube::Error> {
-        self.store(namespace, class, revision, specs, used, None).await
+        self.store_as_latest(namespace, class, revision, specs, used, None).await
     }
 
     /// Like [`Self::record`], and also writes the `wanted` annotations, in the same request as the new number. After a
     /// crash, a newest revision without them would count as finished.
-    async fn store(
+    async fn store_as_latest(
         &self,
         namespace: &str,
         class: &str,
@@ -186,7 +186,7 @@ impl Revisions {
                 self.create(namespace, &new).await?;
             }
         }
-        self.remember(class, revision, specs.clone().into_iter().collect());
+        self.add_to_cache(class, revision, specs.clone().into_iter().collect());
 
         let used_names: BTreeSet<String> = used.iter().map(|revision| revision.object_name(class)).collect();
         let newest_first = stored.iter().rev().map(ResourceExt::name_any).filter(|other| *other != name);
@@ -211,7 +211,7 @@ impl Revisions {
     /// Patches a revision. A revision that was stored without the escapes of [`Self::create`] cannot be patched, so it
     /// is deleted and created again.
     ///
-    /// If the process stops in between, the latest revision can be recorded again from the class. The revision before
+    /// If the process stops in between, the latest revision can be stored again from the class. The revision before
     /// it is not at risk, because it was already patched during its own rollout.
     async fn amend(&self, namespace: &str, name: &str, patch: Value) -> Result<(), kube::Error> {
         let api = self.api(namespace);
@@ -240,7 +240,7 @@ impl Revisions {
         cache.iter().filter(|(_, revisions)| revisions.values().any(copies)).map(|(class, _)| class.clone()).collect()
     }
 
-    /// Drops what is remembered of a deleted class.
+    /// Drops what is cached of a deleted class.
     pub(crate) fn forget(&self, class: &str) {
         lock(&self.cache).remove(class);
     }
@@ -249,7 +249,7 @@ impl Revisions {
         lock(&self.cache).get(class)?.get(&revision).cloned()
     }
 
-    fn remember(&self, class: &str, revision: Revision, specs: Map<String, Value>) -> Arc<CachedRevision> {
+    fn add_to_cache(&self, class: &str, revision: Revision, specs: Map<String, Value>) -> Arc<CachedRevision> {
         let new = || Arc::new(CachedRevision { specs, parts: OnceLock::new() });
         lock(&self.cache).entry(class.to_owned()).or_default().entry(revision).or_insert_with(new).clone()
     }

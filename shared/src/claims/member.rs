@@ -26,7 +26,7 @@ use super::{ClaimReason, Decision, Home, Rules, Unlicensed, Write, home_of, life
 use crate::{
     api::{Assessment, NamespaceClaim},
     catalog::{class_of, is_suspended},
-    class::{keys::WITHDRAWN, list},
+    class::{keys::LAGGING_MARK, list},
     names::{CLAIMS_PREFIX, CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL},
     scope::{Verdict, WatchedNamespace},
 };
@@ -63,7 +63,7 @@ pub(super) fn inherit(namespace: &mut WatchedNamespace, home: &WatchedNamespace,
     } else if home.creation_timestamp().zip(namespace.creation_timestamp()).is_some_and(|(home, own)| home <= own) {
         let frozen_keys = frozen_keys(namespace, rules);
         copy_keys(namespace, &without_additions(home, namespace, &frozen_keys, rules), rules);
-        note_withdrawn_keys(namespace, home, &frozen_keys);
+        note_lagging_keys(namespace, home, &frozen_keys);
     }
 }
 
@@ -84,7 +84,7 @@ fn frozen_keys(namespace: &WatchedNamespace, rules: Rules<'_>) -> BTreeSet<Strin
 
 /// Adds a `withdrawn:` entry for each key in which the namespace does not follow its former home. The binding then
 /// reports the grants that depend on these keys.
-fn note_withdrawn_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace, frozen_keys: &BTreeSet<String>) {
+fn note_lagging_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace, frozen_keys: &BTreeSet<String>) {
     let value =
         |object: &WatchedNamespace, key: &str| object.annotations().get(key).or(object.labels().get(key)).cloned();
     let recorded = namespace.annotations().get(INHERITED_ANNOTATION).cloned().unwrap_or_default();
@@ -99,14 +99,14 @@ fn note_withdrawn_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace
         _ => true,
     };
     let unset = frozen_keys.iter().map(String::as_str).filter(|key| value(namespace, key).is_none());
-    let withdrawn =
-        inherited.iter().copied().chain(unset).filter(lags_behind_home).map(|key| format!("{WITHDRAWN}{key}"));
+    let lagging =
+        inherited.iter().copied().chain(unset).filter(lags_behind_home).map(|key| format!("{LAGGING_MARK}{key}"));
 
     let mut entries = Vec::new();
     if !recorded.is_empty() {
         entries.push(recorded.clone());
     }
-    entries.extend(withdrawn);
+    entries.extend(lagging);
     if !entries.is_empty() {
         namespace.annotations_mut().insert(INHERITED_ANNOTATION.to_owned(), entries.join(","));
     }

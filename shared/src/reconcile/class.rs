@@ -167,9 +167,15 @@ impl<'a> ClassPass<'a> {
     pub fn finalizer(&self, definition_is_going: bool) -> FinalizerChange {
         let ClassUsage { requested, requested_elsewhere, bound, .. } = self.usage;
         let deleting = self.class.metadata.deletion_timestamp.is_some();
-        let protected = has_finalizer(self.class);
-        let withdrawn = deleting && definition_is_going;
-        FinalizerFacts { deleting, withdrawn, protected, requested, requested_elsewhere, bound }.change()
+        let facts = FinalizerFacts {
+            deleting,
+            withdrawn: deleting && definition_is_going,
+            protected: has_finalizer(self.class),
+            requested,
+            requested_elsewhere,
+            bound,
+        };
+        facts.change()
     }
 
     /// Whether the class has rollouts and no state of them, because it is new or restored.

@@ -1,12 +1,11 @@
 //! The reconcile of a namespace. It is deterministic: it has no I/O and no clock of its own, and sends its requests to
 //! a [`Cluster`]. The controller, `nsclass plan` and the histories each implement that trait, and call [`reconcile`].
 //!
-//! Read `pass.rs` first, which has the order of things, and then `record/rules.rs`, which says when something is
-//! deleted. `access.rs` says when a group loses access.
+//! The [parent module](super) has the map and the glossary.
 //!
 //! | folder | its part |
 //! | --- | --- |
-//! | `input` | what was observed, and what the namespace therefore needs: the [`Intent`] |
+//! | `input` | what the namespace should have ([`Wanted`]), the [`Situation`], and its [`Intent`] |
 //! | `record` | the objects and fields that the binding records, and the [`Fate`] of each |
 //! | `access` | who gets, keeps and loses access, and what is reported about that |
 //! | `pace` | whether a removal is large, and when it is the turn of a namespace |

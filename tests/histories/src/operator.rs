@@ -401,7 +401,7 @@ impl Cluster for InMemory<'_> {
         if self.used.holds(&live, binding) {
             return Confirmation::Confirmed;
         }
-        assert!(self.has_old_caches, "{} is planned twice, although the caches are right", self.name);
+        assert!(self.has_old_caches, "{} is reconciled twice, although the caches are right", self.name);
         Confirmation::Changed(self.operator.observe(self.name, &live, &self.classes).into())
     }
 }

@@ -15,7 +15,7 @@ use super::{
     namespaces::ClassNamespaces,
 };
 use crate::{
-    classes::{classes, including},
+    classes::{classes, including, is_paused},
     cluster::with_managers,
     managers::by_hand,
     output::{Output, Style},
@@ -30,7 +30,7 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
         "NamespaceClass {name} has no spec.rollout, so its edits have no steps"
     );
 
-    let was_paused = class.data["spec"]["rollout"]["paused"] == true;
+    let was_paused = is_paused(&class);
     let lifts_halt = !paused && class.data["status"]["haltedBy"].is_array();
     ensure!(
         was_paused != paused || lifts_halt,

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 
 use super::left_scope;
 use crate::{
-    classes::{class, classes, including::RelatedClasses},
+    classes::{class, classes, including::RelatedClasses, is_paused},
     conflict::write_while_unchanged,
     escape::one_line,
     output::{Output, Style},
@@ -46,7 +46,7 @@ pub(super) async fn run(
         return Ok(ExitCode::SUCCESS);
     };
     ensure!(
-        class.data["spec"]["rollout"]["paused"] != true,
+        !is_paused(&class),
         "the rollout of NamespaceClass {name} is paused; run nsclass rollout resume {name} first"
     );
 

@@ -5,16 +5,13 @@ use std::collections::{HashMap, HashSet};
 use kube::{ResourceExt, api::DynamicObject, runtime::watcher::Event};
 use nsclass_shared::{
     api::{ClassStatus, RolloutProgress},
-    catalog::{is_starting, is_suspended},
+    catalog::{has_finalizer, is_starting, is_suspended},
     names,
     rollout::RolloutState,
 };
 
 use super::{enqueue_bound, enqueue_labelled, enqueue_namespaces};
-use crate::{
-    namespace::selection,
-    state::{classes, context::Context},
-};
+use crate::{namespace::selection, state::context::Context};
 
 /// The parts of a class that affect its namespaces. Of the status, only the state of the rollout does.
 #[derive(Clone, Debug, PartialEq)]
@@ -23,7 +20,7 @@ struct ClassFingerprint {
     uid: String,
     generation: i64,
     deleting: bool,
-    protected: bool,
+    has_finalizer: bool,
     /// Whether new namespaces wait for the state of its rollout.
     starting: bool,
     suspended: bool,
@@ -89,7 +86,7 @@ impl ClassWatch {
             uid: class.metadata.uid.clone().unwrap_or_default(),
             generation: class.metadata.generation.unwrap_or_default(),
             deleting: class.metadata.deletion_timestamp.is_some(),
-            protected: classes::is_protected(class),
+            has_finalizer: has_finalizer(class),
             starting: class.data["spec"].get("rollout").is_some() && is_starting(class),
             suspended: is_suspended(class.annotations()),
             rollout: rollout_state(class),

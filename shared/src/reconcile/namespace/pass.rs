@@ -1,15 +1,4 @@
 //! One pass over a namespace: the requests of a reconcile. `converge` lists them in their order.
-//!
-//! This module and its children use these terms:
-//! - The *binding* is the `NamespaceClassBinding` of the namespace. It has a *record* for each managed object and
-//!   field.
-//! - The *situation* is the state that the pass begins with. The *intent* is its purpose, such as to apply a class.
-//! - The *fate* of a record says whether the object is kept, deleted or *released* (left in place, and no longer
-//!   managed).
-//! - An *obstacle* is something that the pass learns on its way and that holds removals back.
-//! - *Guardrails* are network policies, quotas and limit ranges. *Grants* are roles and role bindings.
-//! - A *host* is an object on which a class sets only some fields: the namespace, or its `ServiceAccount` `default`.
-//! - Large removals are rate-limited for each class, so a namespace can have to wait for its *turn*.
 
 mod apply;
 mod binding;

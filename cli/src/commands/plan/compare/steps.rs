@@ -17,6 +17,7 @@ use nsclass_shared::{
 };
 
 use crate::{
+    classes::is_paused,
     commands::plan::change::{Cluster, Edit},
     input::schema::with_defaults,
     preview::classes::{Classes, class_of},
@@ -33,7 +34,7 @@ pub(super) fn note(class: &str, cluster: &Cluster, edit: &Edit, [now, next]: [&C
     let mut rollout = new.rollout.clone()?;
     // An apply does not remove the field that `nsclass rollout pause` has set.
     if edited.data["spec"]["rollout"]["paused"].is_null() {
-        rollout.paused = stored.data["spec"]["rollout"]["paused"] == true;
+        rollout.paused = is_paused(&stored);
     }
     let namespaces = namespaces_of(class, new.compiled.as_ref().ok()?.canary(), cluster, edit, next);
     if old_revision == revision || namespaces.is_empty() {

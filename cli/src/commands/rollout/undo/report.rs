@@ -25,6 +25,7 @@ use super::{
     write::WriteOutcome,
 };
 use crate::{
+    classes::is_paused,
     commands::rollout::{appliers::notes_on_writers, revision::title},
     escape::one_line,
     output::{Output, Style},
@@ -230,7 +231,7 @@ pub(super) fn advice<'a>(
         let status = FullClassStatus::of(&class).unwrap_or_default();
         let revision = undo.after.revision(&name);
         if goes_in_steps(&class, &status, revision) {
-            if class.data["spec"]["rollout"]["paused"] == true {
+            if is_paused(&class) {
                 lines.push(format!("The rollout of {name} is paused. To go on, run nsclass rollout resume {name}"));
             }
             let in_steps = format!("The undo reaches the namespaces of {name} in steps");

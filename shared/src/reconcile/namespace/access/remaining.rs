@@ -3,7 +3,6 @@
 //! [`decide`] judges the state at the end of a pass, and not what has changed. So its answer also holds after a crash,
 //! or if the binding was lost.
 //!
-//! *Keys* are the labels and annotations of the namespace that the class reads. A *grant* is a role or a role binding.
 //! The *excess* of an object is the access that it gives beyond its class.
 
 use std::collections::BTreeMap;

@@ -1,10 +1,10 @@
-//! The *basis* of a plan: the namespace, the binding and the classes that it was computed from (class.md C53).
+//! The basis of a pass (class.md C53).
 //!
 //! Cached data is good enough to create objects. Before a removal, the basis is read again from the API server.
 //!
 //! ```text
-//! caches ──Basis::cached──▶ plan ──▶ first removal ──▶ read a second Basis ──▶ the same: go on
-//!                                                                         └──▶ another: plan again, from that one
+//! caches ──Basis::cached──▶ pass ──▶ first removal ──▶ read a second Basis ──▶ the same: go on
+//!                                                                         └──▶ another: a new pass, from that one
 //! ```
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -84,7 +84,7 @@ impl Basis {
     }
 
     /// Whether the cached inputs still match those in `live`, from the API server. `binding` is the last one that the
-    /// plan has written.
+    /// pass has written.
     pub fn holds(&self, live: &Self, binding: Option<&NamespaceClassBinding>) -> bool {
         let version = |binding: &NamespaceClassBinding| (binding.uid(), binding.resource_version());
         let [cached_namespace, live_namespace] = [self, live]
@@ -125,7 +125,7 @@ impl Basis {
     }
 }
 
-/// The fields of a namespace that [`Basis::holds`] compares, without the labels that the plan itself sets.
+/// The fields of a namespace that [`Basis::holds`] compares, without the labels that the pass itself sets.
 fn namespace_fingerprint(namespace: &WatchedNamespace, binding: Option<&NamespaceClassBinding>) -> Value {
     let fields = binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.fields);
     let mut labels = namespace.labels().clone();

@@ -1,6 +1,6 @@
 //! Objects that a class does not manage in one namespace (class.md C77).
 //!
-//! An exception is taken out of the rendering before anything is planned, so it is neither applied nor repaired.
+//! An exception is taken out of the rendering before the pass begins, so it is neither applied nor repaired.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,10 +1,8 @@
-//! The *own revision* of a namespace: the revision of its class that was last applied to it (class.md C02, C50).
+//! The own revision of a namespace (class.md C02, C50).
 //!
 //! It is used while the requested class cannot be applied, for example because that class is broken. Objects are then
 //! repaired to the own revision. Objects that give *access*, such as role bindings and network policies, still follow
 //! the guarded keys of the namespace, so that a group that is removed from a key loses its access.
-//!
-//! *Today's* keys are the current labels and annotations. The *recorded* keys are in `status.values` of the binding.
 
 use std::{collections::BTreeMap, sync::Arc};
 

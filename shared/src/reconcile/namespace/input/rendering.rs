@@ -1,7 +1,7 @@
 //! Prepares rendered objects for a pass: checks the policy again, and adds marks and hashes.
 //!
-//! *Marks* are the labels and annotations that identify an object as ours. An object that can be applied becomes
-//! [`Desired`]. Any other item becomes [`Waiting`], where `last` is the manifest that its existing object should keep.
+//! An object that can be applied becomes [`Desired`]. Any other item becomes [`Waiting`], where `last` is the manifest
+//! that its existing object should keep.
 
 use std::sync::Arc;
 

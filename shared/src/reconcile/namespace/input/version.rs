@@ -1,8 +1,6 @@
 //! Which revision of a class a namespace gets, and how much of it (class.md C61, C70).
 //!
-//! A *revision* identifies the specs of a class and its included classes. A [`Version`] is what one namespace gets:
-//! a whole revision, only its guardrails (such as quotas and network policies), or nothing. The *due* revision is the
-//! one that the rollout gives to the namespace now. The *bound* class is the one that its binding names.
+//! A [`Version`] is what one namespace gets: a whole revision, only its guardrails, or nothing.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -191,7 +189,7 @@ impl Version {
         latest: Option<&CompiledClass<'_>>,
     ) -> (ClassState, ItemFacts) {
         let (facts, class, partial) = match self {
-            Self::Unusable(state) => return (lookups.unless_withdrawn(state), ItemFacts::default()),
+            Self::Unusable(state) => return (lookups.unless_definition_goes(state), ItemFacts::default()),
             Self::Whole(facts, class) => (facts, class, None),
             Self::Guardrails(facts, class, why) => {
                 let only = "only the guardrails and namespaceMetadata of its latest accepted revision are applied";
@@ -369,7 +367,7 @@ fn item_facts(
 impl Lookups<'_> {
     /// When the CRD is deleted, the API server deletes all classes. No one chose to delete each of them, so they count
     /// as absent (class.md C03).
-    pub(super) fn unless_withdrawn(&self, state: &ClassState) -> ClassState {
+    pub(super) fn unless_definition_goes(&self, state: &ClassState) -> ClassState {
         match state {
             ClassState::Deleting(_) if self.definition_is_going => ClassState::Absent,
             state => state.clone(),

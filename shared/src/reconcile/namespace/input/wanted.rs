@@ -260,7 +260,7 @@ impl<'a> Wanted<'a> {
         now: Timestamp,
     ) -> Observed {
         let Self { catalog, settings, subject, target, .. } = *self;
-        let protected = match (own_revision, target) {
+        let last_applied = match (own_revision, target) {
             (Some(own), Some(target)) if subject.has_suspects => target.as_recorded(&own.class, lookups, settings),
             _ => Vec::new(),
         };
@@ -276,7 +276,7 @@ impl<'a> Wanted<'a> {
             scope: subject.scope,
             reserved: settings.is_reserved(subject.name),
             requested,
-            bound: self.former_class.as_ref().map(|state| lookups.unless_withdrawn(state)),
+            bound: self.former_class.as_ref().map(|state| lookups.unless_definition_goes(state)),
             unlicensed: None,
             suspended: subject
                 .namespace
@@ -289,7 +289,7 @@ impl<'a> Wanted<'a> {
             coverage: Coverage::default(),
             unpaced: subject.namespace.is_some_and(|namespace| allows_removals(namespace.annotations(), now))
                 || losing_class.is_some_and(|class| allows_removals(class.annotations(), now)),
-            protected,
+            protected: last_applied,
             search: None,
             refused: BTreeMap::new(),
         }

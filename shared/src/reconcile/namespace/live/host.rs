@@ -1,7 +1,4 @@
-//! Reads and writes single fields of a namespace and of its `ServiceAccount` `default`.
-//!
-//! These two objects are the *hosts*: a class sets fields on them, and does not own them. A field has one of three
-//! forms:
+//! Reads and writes single fields of hosts. A field has one of three forms:
 //!
 //! ```text
 //! field                         key       value

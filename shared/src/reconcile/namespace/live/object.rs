@@ -1,6 +1,4 @@
 //! The metadata of live objects, and who owns them.
-//!
-//! *Marks* are the labels and annotations with which the operator names an object and the namespace that it belongs to.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,4 @@
 //! The paces of all classes, and what the end of a pass means for them (class.md C47).
-//!
-//! A *pace* is the rate limit at which the namespaces of one class lose their objects. Each namespace waits for its
-//! *turn*. A *pass* is one reconcile of a namespace.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -2,9 +2,8 @@
 //!
 //! Ordinary changes are not slowed down, such as removing one of several items from a class, or deleting a namespace.
 //!
-//! The *pace* of a class is its rate limit for large removals, and a *turn* is the permission for one namespace. A
-//! removal is large if the namespace loses more than half of what it has, its last guardrail of a kind, or its level of
-//! Pod Security.
+//! A removal is large if the namespace loses more than half of what it has, its last guardrail of a kind, or its level
+//! of Pod Security.
 
 use std::collections::BTreeMap;
 

@@ -1,8 +1,5 @@
 //! Selects the objects that a pass applies, applies them, and records each result. `apply/object.rs` has the requests
 //! for one object.
-//!
-//! An *item* is the template of an object in a class. It can read *keys*: labels and annotations of the namespace. The
-//! *rank* of an object is its place in the order: guardrails, then plain objects, then roles and role bindings.
 
 mod object;
 

@@ -1,7 +1,7 @@
-//! The [`Cluster`] trait, through which a pass (one reconcile of a namespace) sends all its requests.
+//! The [`Cluster`] trait, through which a pass sends all its requests.
 //!
-//! A pass begins from a cached state, its *situation*. Before the pass takes anything away, it *confirms* the
-//! situation: it checks with the API server that the cache was up to date.
+//! The situation comes from caches. Before the pass takes anything away, it *confirms* the situation: it checks with the
+//! API server that the caches were up to date.
 
 use super::{Pass, Stop};
 use crate::{

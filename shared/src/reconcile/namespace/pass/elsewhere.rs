@@ -1,5 +1,4 @@
-//! Two checks for the objects that a class creates *elsewhere*: in another namespace than the one that has the class.
-//! Both checks run after the objects were applied (class.md C26, C126).
+//! Two checks for the objects that a class creates elsewhere. Both run after the objects were applied (class.md C26, C126).
 //!
 //! - An old object stays while its *successor*, the new object that may replace it, cannot be created.
 //! - A *lost element* is a list element that the class no longer gives. It stays recorded until a read shows that it

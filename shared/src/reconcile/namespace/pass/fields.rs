@@ -1,8 +1,7 @@
-//! Sets and removes single *fields*, such as labels, on objects that the operator does not own.
+//! Sets and removes single fields, such as labels, on hosts.
 //!
-//! These objects are the *hosts*: the namespace and its `ServiceAccount` `default`. Each host gets one patch. Only the
-//! removal of the Pod Security level can need a second patch, because it waits until the old grants (roles and role
-//! bindings) are deleted.
+//! Each host gets one patch. Only the removal of the Pod Security level can need a second patch, because it waits until
+//! the old grants are deleted.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,8 @@
-//! Finds out whether the *guardrails* of a namespace work: its network policies, quotas and limit ranges, and the
-//! labels and annotations that the class sets on the namespace.
+//! Finds out whether the guardrails of a namespace work. Here they include the labels and annotations that the class
+//! sets on the namespace.
 //!
-//! Three things wait for the guardrails: the removal of old guardrails, the first *grants* (roles and role bindings),
-//! and the label `nsclass.io/protected`, which admits pods.
+//! Three things wait for the guardrails: the removal of old guardrails, the first grants, and the label
+//! `nsclass.io/protected`, which admits pods.
 
 use super::{
     Pass, Stop, apply,

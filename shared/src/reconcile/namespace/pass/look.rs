@@ -1,9 +1,5 @@
 //! The first step of a pass: reads the live objects that its decisions depend on, and reports the problems known by
 //! then.
-//!
-//! A *host* is an object on which a class sets only some fields: the namespace, or its `ServiceAccount` `default`.
-//! *Marks* are the labels and annotations that identify an object as ours. The *binding* records the objects of the
-//! namespace.
 
 use super::{Pass, Stop};
 use crate::{

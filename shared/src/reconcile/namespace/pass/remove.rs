@@ -1,9 +1,5 @@
 //! Deletes or releases the objects that leave a namespace's class. `record/rules.rs` has decided which objects these
-//! are.
-//!
-//! To *release* an object is to remove our *marks* (labels and annotations) and leave it in place. An *exception* is an
-//! object that the class must not manage in this namespace; it is released, and never deleted. A *grant* is a role or a
-//! role binding.
+//! are. An exception is released, and never deleted.
 //!
 //! An object leaves the inventory only when it is gone, released, or proved not to be ours (class.md C40, C41).
 

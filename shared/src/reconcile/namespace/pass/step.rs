@@ -1,7 +1,4 @@
-//! The requests that a pass (one reconcile of a namespace) can send, and their outcomes.
-//!
-//! The *binding* is the `NamespaceClassBinding` of the namespace. *Marks* are the labels and annotations that identify
-//! an object as managed by the operator.
+//! The requests that a pass can send, and their outcomes.
 
 use std::{sync::Arc, time::Duration};
 

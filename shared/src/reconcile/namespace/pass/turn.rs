@@ -1,8 +1,6 @@
-//! Makes a large removal wait for its turn (class.md C47).
+//! Makes a large removal wait for its turn, so that there is time to undo a mistake (class.md C47).
 //!
-//! The *pace* of a class limits how fast its namespaces are emptied, so that there is time to undo a mistake. Before a
-//! large removal, a pass asks the pace for a *turn*. The binding then records that the removal has begun, so that a
-//! later pass can finish it without a second turn.
+//! The binding then records that the removal has begun, so that a later pass can finish it without a second turn.
 
 use super::{Pass, Stop, binding};
 use crate::{

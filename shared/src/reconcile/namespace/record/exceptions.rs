@@ -1,9 +1,7 @@
 //! The records of exceptions. The binding records an exception before its object is released, because only that record
 //! allows a later pass to take the object back (class.md C77).
 //!
-//! An *exception* is an entry `KIND/NAME` in the annotation `nsclass.io/except` of a namespace. Its object is
-//! *released*: it stays, and is no longer managed. After the entry is removed, the record is `Ending` until the object
-//! is ours again.
+//! After its entry in the annotation is removed, the record is `Ending` until the object is ours again.
 
 use super::{
     Records,

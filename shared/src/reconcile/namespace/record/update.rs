@@ -1,8 +1,4 @@
 //! Brings the records up to date before a pass sends its first write.
-//!
-//! A *record* is the entry of an object or a field in the binding. It is *stale* if the class no longer has it. Its
-//! *fate* says whether this pass keeps, releases or deletes it. A large removal is rate-limited, and waits for a
-//! *turn*.
 
 use super::{
     Records,

@@ -1,7 +1,5 @@
 //! Records each failing item in the binding, so that a rollout can tell new failures from old ones (class.md C72).
 //!
-//! A *revision* is a hash of what a class defines. An *edit* of the class makes a new revision, and a *rollout* brings
-//! that to the namespaces in steps. The revision is *finished* once all of them had it, unless an *undo* took it back.
 //! If an edit replaces an unfinished one, both count as one rollout here.
 //!
 //! Each entry has a `hash` of the definition of its item. A failure is *old* if the item failed already before the

@@ -12,7 +12,7 @@ use crate::{
     api::InventoryEntry,
     class::{
         inputs::BadValue,
-        keys::{ClassKeys, KeyCatalog, Slip, withdrawn_keys},
+        keys::{ClassKeys, KeyCatalog, Slip, lagging_keys},
         rights::RBAC_GROUP,
         template::Variable,
         variables::Variables,
@@ -48,7 +48,7 @@ impl Keys {
         let (unchanged, has_changed) = compare(managed, &today);
 
         let home = namespace.labels().get(HOME_LABEL);
-        let lagging: BTreeSet<&str> = home.into_iter().flat_map(|_| withdrawn_keys(namespace.annotations())).collect();
+        let lagging: BTreeSet<&str> = home.into_iter().flat_map(|_| lagging_keys(namespace.annotations())).collect();
         let bad_values = match class {
             Some(class) if of_requested.is_empty() => class.bad_values(&today),
             Some(_) => of_requested,

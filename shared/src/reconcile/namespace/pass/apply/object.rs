@@ -4,9 +4,7 @@
 //! begins. An attempt succeeds, fails, or names the next attempt: for example a read, if a creation finds that the name
 //! is taken.
 //!
-//! An object is *ours* if it has our *marks* (labels and annotations). *Drift* is a change by another client. An
-//! *exact* object must not have fields that others added. *Guardrails* are network policies, quotas and limit ranges,
-//! and *grants* are roles and role bindings.
+//! An *exact* object must not have fields that others added.
 
 mod role_binding;
 
