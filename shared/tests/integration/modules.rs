@@ -41,7 +41,8 @@ fn our_own_code_uses_no_path_of_an_earlier_release() {
             let prefix = if file.starts_with(root.join("shared/src")) { "crate::" } else { "nsclass_shared::" };
             let starts = code.match_indices(prefix).map(|(at, _)| &code[at + prefix.len()..]);
             let mut used = starts.flat_map(|mut rest| paths(&mut rest, Vec::new()));
-            if used.any(|path| EARLIER_PATHS.contains(&&*path[0])) {
+            // `Pass` has no other path, and only its tests use it.
+            if used.any(|path| EARLIER_PATHS.contains(&&*path[0]) && !path.contains(&"Pass".to_owned())) {
                 found.push(file);
             }
         }

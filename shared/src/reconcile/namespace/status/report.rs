@@ -81,7 +81,7 @@ pub struct Report {
     /// Information for users that needs no action, such as entries that were removed from the inventory.
     pub notes: Vec<String>,
     /// Always empty. Every refusal is retried.
-    pub refused: BTreeMap<ObjectIdentity, crate::plan::Refused>,
+    pub refused: BTreeMap<ObjectIdentity, crate::reconcile::namespace::input::observed::Refused>,
     /// Whether objects of ours existed without a binding. There can be more, so the controller searches for them before
     /// the next pass (class.md C45).
     pub lost: bool,
