@@ -96,7 +96,8 @@ proptest! {
         let files = |source, object: &str, pods| side(source, object, &good) + &class("other", &quota(pods)) + &lab;
 
         expect(&files(from, &good, 1), &files(to, &bad, 2), CHECKS, code, words);
-        expect(&files(from, &good, 1), &files(to, &good, 2), CHECKS, 0, PASSED);
+        // A class that gets the object can need new rights.
+        expect(&files(from, &good, 1), &files(to, &good, 2), CHECKS, 0, "Passed");
     }
 }
 
@@ -224,7 +225,7 @@ fn c134_a_namespace_that_joins_a_class_adopts_only_what_can_be_in_it() {
     for (place, code, words) in [("", 2, "it names no namespace"), ("namespace: till,", 0, PASSED)] {
         let new = class.clone() + &plain(&good).replace("namespace: shop,", place);
         expect(&new.replace("nsclass.io/name", "owner"), &new, LOSSES, code, words);
-        expect(&new.replace(SHOP, ""), &new, LOSSES, 0, PASSED);
+        expect(&new.replace(SHOP, ""), &new, LOSSES, 0, "Passed, if shop is new: ");
     }
 }
 
