@@ -105,20 +105,10 @@ impl Screen {
         self.line(&self.painted(Style::Cyan, &format!("{INDENT}$ {command}")));
     }
 
-    /// Prints what a command has printed. Only lines that are too long are changed.
+    /// Prints what a command has printed. Only sentences that are too long are changed.
     pub fn output(&self, text: &str) {
-        for line in text.lines() {
-            let fits = line.chars().count() <= layout::WIDTH - INDENT.len() - 2 || !line.trim().contains(' ');
-            let (margin, words) =
-                line.split_at((line.len() - line.trim_start_matches(' ').len()).min(layout::WIDTH / 2));
-            let lines = if fits {
-                vec![words.to_owned()]
-            } else {
-                wrap(words, layout::WIDTH - INDENT.len() - 2 - margin.len())
-            };
-            for line in lines {
-                self.line(format!("{INDENT}  {margin}{line}").trim_end());
-            }
+        for line in layout::indented_output(text, layout::WIDTH - INDENT.len()) {
+            self.line(format!("{INDENT}{line}").trim_end());
         }
     }
 

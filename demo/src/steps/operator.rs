@@ -110,10 +110,11 @@ pub async fn show_processes(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
     for process in stage.processes() {
         let (status, body) = process.get("/readyz?verbose").await?;
         let said = body.lines().filter(|line| !line.starts_with("[+]"));
-        let said: Vec<&str> = said.map(|line| line.trim_start_matches("[i] ")).collect();
-        rows.push(vec![process.name.to_owned(), process.pid.to_string(), status.to_string(), said.join("; ")]);
+        // A standby also names the leader, which means nothing to the reader.
+        let said: Vec<&str> = said.filter_map(|line| line.trim_start_matches("[i] ").split(';').next()).collect();
+        rows.push(vec![process.name.to_owned(), status.to_string(), said.join("; ")]);
     }
     demo.screen.command("curl 127.0.0.1:ADMIN_PORT/readyz?verbose   # of each process");
-    demo.screen.table(&["PROCESS", "PID", "STATUS", "SAYS"], &rows);
+    demo.screen.table(&["PROCESS", "STATUS", "SAYS"], &rows);
     Ok(())
 }

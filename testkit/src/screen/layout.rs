@@ -31,9 +31,37 @@ pub fn columns(head: &[&str], rows: &[Vec<String>]) -> Vec<String> {
         .collect()
 }
 
+/// The output of a command for `width` columns. Sentences are wrapped. A table or a diff stays as it is, and if it
+/// needs the room, the output is not indented.
+pub(super) fn indented_output(text: &str, width: usize) -> Vec<String> {
+    let is_laid_out = |line: &str| line.starts_with(['<', '>', '+', '-']) || line.trim().contains("  ");
+    let needs_room = text.lines().any(|line| is_laid_out(line) && line.chars().count() + 2 > width);
+    let indent = if needs_room { "" } else { "  " };
+
+    let mut lines = Vec::new();
+    for line in text.lines() {
+        if is_laid_out(line) || indent.len() + line.chars().count() <= width || !line.trim().contains(' ') {
+            lines.push(format!("{indent}{line}"));
+            continue;
+        }
+        let (margin, words) = line.split_at((line.len() - line.trim_start_matches(' ').len()).min(width / 2));
+        let wrapped = wrap(words, width - indent.len() - margin.len());
+        lines.extend(wrapped.iter().map(|part| format!("{indent}{margin}{part}")));
+    }
+    lines
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn output_wraps_sentences_but_neither_tables_nor_diffs() {
+        assert_eq!(indented_output("one two three\nA  B", 10), ["  one two", "  three", "  A  B"]);
+        for text in ["NAME  A B  NOTES\nshop  c", "> a: '{{ .Inputs.a }}'"] {
+            assert_eq!(indented_output(text, 10).join("\n"), text);
+        }
+    }
 
     #[test]
     fn text_breaks_between_words_and_loses_none() {

@@ -15,7 +15,8 @@ spec:
   resources:
     - apiVersion: v1
       kind: ResourceQuota
-      metadata: { name: compute }
+      metadata:
+        name: compute
       spec: { hard: { requests.cpu: '8' } }
 ";
 /// A pod that uses most of the quota of its namespace.
@@ -78,7 +79,7 @@ pub(super) async fn edit(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     shell.until("its pod exists", "kubectl apply -f pod.yaml").await?;
     shell.until("its quota counts it", &quota("status.used", "6")).await?;
     shell.run("nsclass rollout status production").await?;
-    let labelled = "name: compute, labels: { cost-centre: '{{ .Namespace.Labels.cost-centre }}' }";
+    let labelled = "name: compute\n        labels: { cost-centre: '{{ .Namespace.Labels.cost-centre }}' }";
     shell.write("edited.yaml", &PRODUCTION.replace("'8'", "'4'").replace("name: compute", labelled))?;
     let shown = shell.run("diff production.yaml edited.yaml | grep '^[<>]'").await?;
     demo.screen.command("diff production.yaml edited.yaml");

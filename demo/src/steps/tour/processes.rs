@@ -1,5 +1,7 @@
 //! The steps of the tour about the processes of the operator.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context, Result, ensure};
 
 use crate::{
@@ -15,7 +17,7 @@ const OUT_OF_SCOPE: &str = r#"nsclass_scope_namespaces{verdict="OutOfScope"}"#;
 pub(super) async fn scope(demo: &Demo<'_>, stage: &Stage, shell: &Shell<'_>) -> Result<()> {
     demo.screen.step(
         "A namespace leaves the scope and returns",
-        &format!("This operator manages the namespaces without the label {UNMANAGED}. Equal digests mean equal sets of namespaces."),
+        &format!("This operator manages the namespaces without the label {UNMANAGED}."),
     );
     let agreed = async |out: Option<u32>| {
         let probe = async || same_metrics(stage, out).await;
@@ -25,7 +27,7 @@ pub(super) async fn scope(demo: &Demo<'_>, stage: &Stage, shell: &Shell<'_>) -> 
     shell.show(&format!("kubectl label namespace payments {UNMANAGED}=true")).await?;
     let (_, rows) = agreed(Some(before + 1)).await?;
     demo.screen.command("curl 127.0.0.1:ADMIN_PORT/metrics   # of each process");
-    demo.screen.table(&["PROCESS", "OUT OF SCOPE", "DIGEST OF THE SCOPE"], &rows);
+    demo.screen.table(&["PROCESS", "NAMESPACES OUT OF SCOPE"], &rows);
     shell.show(&format!("kubectl label namespace payments {UNMANAGED}-")).await?;
     agreed(Some(before)).await?;
     shell.until("payments is ready again", "kubectl wait nscb/payments --for=condition=Ready --timeout=1s").await?;
@@ -36,14 +38,17 @@ pub(super) async fn scope(demo: &Demo<'_>, stage: &Stage, shell: &Shell<'_>) -> 
 /// How many namespaces are out of scope, and a row for each process. Fails unless they agree, also with `out`.
 async fn same_metrics(stage: &Stage, out: Option<u32>) -> Result<(u32, Vec<Vec<String>>)> {
     let mut rows = Vec::new();
+    let mut digests = BTreeSet::new();
     for process in stage.processes() {
         let (_, metrics) = process.get("/metrics").await?;
         let value = |name: &str| {
             let line = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
             line.map(str::to_owned).with_context(|| format!("{} has no {name}", process.name))
         };
-        rows.push(vec![process.name.to_owned(), value(OUT_OF_SCOPE)?, value("nsclass_scope_digest")?]);
+        rows.push(vec![process.name.to_owned(), value(OUT_OF_SCOPE)?]);
+        digests.insert(value("nsclass_scope_digest")?);
     }
+    ensure!(digests.len() == 1, "the digests of the scope differ: {digests:?}");
     let found = rows.first().context("there is no process")?[1].parse()?;
     ensure!(rows.iter().all(|row| row[1..] == rows[0][1..]) && out.is_none_or(|out| out == found), "{rows:?}");
     Ok((found, rows))
