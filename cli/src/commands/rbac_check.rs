@@ -51,7 +51,9 @@ the command creates SubjectAccessReviews for the controller's ServiceAccount, wh
 so.
 
 Classes with roles and role bindings need the verbs escalate and bind, unless the controller has all permissions \
-that they grant. With these verbs, everyone who can write classes can become cluster admin.
+that they grant. The webhook checks that the author of such a class has these verbs too. Without that check, everyone who \
+can write classes can become cluster admin. It is off with webhook.authorChecks=false, while the webhook is not registered, and with \
+failurePolicy Ignore while the webhook is down.
 
 Exit code 0: no permissions are missing; 1: permissions are missing; 2: the check failed.")]
 pub(crate) struct RbacCheck {

@@ -169,7 +169,9 @@ fn check(value: &Value, schema: &Value, path: &str, errors: &mut Vec<FieldError>
         } else if let Some(known) = schema["properties"].as_object()
             && schema["x-kubernetes-preserve-unknown-fields"] != true
         {
-            let problem = match nearest(key, known.keys().map(String::as_str)) {
+            let parent = known.iter().find(|(_, child)| child["properties"].get(key).is_some());
+            let nested = parent.map(|(parent, _)| format!("{parent}.{key}"));
+            let problem = match nearest(key, known.keys().map(String::as_str)).or(nested.as_deref()) {
                 Some(name) => format!("unknown field; did you mean {name}?"),
                 None => "unknown field; remove it".to_owned(),
             };

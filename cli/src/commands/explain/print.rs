@@ -76,6 +76,7 @@ fn summary(explanation: &Explanation, ready_message: Option<&str>, out: &mut Out
     if let Some(ready) = ready {
         let style = if ready.status == "True" { Style::Good } else { Style::Bad };
         let message = ready_message.map(|message| format!(": {}", one_line(message))).unwrap_or_default();
+        let message = message.replacen(". Remedy: ", ".\n  Remedy: ", 1);
         out.line(format!("Ready: {} ({}){message}", out.paint(style, &ready.status), ready.reason))?;
     }
     if let Some(halt) = &explanation.halt {

@@ -19,7 +19,8 @@ use crate::{
     permissions::{ClassPermissions, describe_missing},
 };
 
-const ADMIN: &str = "with these roles, everyone who can write classes can become cluster admin";
+const ADMIN: &str = "with these roles, the controller can grant any permission. The webhook accepts a class with roles only from \
+    an author who may grant them too. While that check is off, everyone who can write classes can become cluster admin";
 
 pub(super) fn name(command: &RbacCheck, class: &str) -> String {
     format!("nsclass-{}-class-{class}", command.instance)

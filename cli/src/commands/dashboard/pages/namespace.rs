@@ -133,9 +133,11 @@ fn inputs(inputs: &[InputValue]) -> Markup {
             ul.rows.facts {
                 @for InputValue { name, description, value, source, bad, .. } in inputs {
                     li.row {
-                        (icon(if bad.is_some() { "failing" } else { "ready" }))
+                        // An empty value counts as set, and can still make an item fail.
+                        @let is_empty = value.as_deref() == Some("");
+                        (icon(if bad.is_some() { "failing" } else if is_empty { "unknown" } else { "ready" }))
                         strong { (name) }
-                        @if let Some(value) = value { code { (value) } }
+                        @if is_empty { span { "empty" } } @else if let Some(value) = value { code { (value) } }
                         span.soft { (description) }
                         span.kind { (source) }
                     }
@@ -205,7 +207,13 @@ fn leaf(object: &Explained, home: &str) -> Markup {
 /// together.
 fn failed(failures: &[Failure], ready_message: &str) -> Markup {
     let mut by_remedy: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for failure in failures.iter().filter(|failure| !ready_message.contains(&failure.message)) {
+    // The API server and our own check can find the same fault, in different words.
+    let is_said = |failure: &Failure| {
+        let is_named =
+            failure.object.as_ref().is_some_and(|it| ready_message.contains(&format!("{}: ", it.readable())));
+        ready_message.contains(&failure.message) || (is_named && ready_message.contains(failure.remedy()))
+    };
+    for failure in failures.iter().filter(|failure| !is_said(failure)) {
         by_remedy.entry(failure.remedy()).or_default().push(failure.phrase());
     }
     html! {

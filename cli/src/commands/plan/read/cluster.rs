@@ -30,7 +30,10 @@ pub(crate) async fn read(request: &Request<'_>, files: &Files, reader: &mut Read
         }
         let refusing = set_adoption(&mut edit.changed);
         if !refusing.is_empty() {
-            reader.notes.push(format!("to take the objects over, set adoption: Adopt on {}", refusing.join(", ")));
+            let classes = refusing.join(", ");
+            reader.notes.push(format!(
+                "this plan assumes adoption: Adopt on {classes}; set that only where it takes something over"
+            ));
         }
     }
 
