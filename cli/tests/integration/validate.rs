@@ -121,6 +121,7 @@ fn c124_each_mistake_is_one_finding_with_its_file_and_line() {
         ("io/name: team", "io/name: teem", 1, "n.yaml:5", "did you mean team?"),
         ("kind: NamespaceClass", "kind: NamespaceClas", 1, "c.yaml:2", "must be NamespaceClass"),
         ("includes:", "optOutDelay: soon", 1, "c.yaml:6", "spec.optOutDelay: \"soon\""),
+        ("includes:", "labels: { a: b }", 1, "c.yaml:6", "did you mean namespaceMetadata.labels?"),
         ("includes:", "drift: Mend", 1, "c.yaml:6", "spec.drift: must be Repair"),
         ("includes:", "{{- if .Values.a }}", 2, "c.yaml:6", "nsclass.io/when"),
         ("name: edit", "name: '{{ range .Inputs.groups }}{{ . }}{{ end }}'", 1, "c.yaml:14", "nsclass.io/for-each"),
