@@ -230,17 +230,36 @@ async fn c148_a_new_strategy_removes_the_default_rolling_update_and_not_that_of_
 
 #[tokio::test]
 async fn c149_the_replacement_is_the_last_resort_of_a_repair() -> Result<()> {
+    let mut slow = item(DEPLOYMENT, 0);
+    slow["spec"]["minReadySeconds"] = json!(100);
+    let (_world, api) = adopted("c149-last", DEPLOYMENT, &slow).await?;
+
+    // The time of the class is not valid beside this deadline.
+    let faster = Patch::Merge(json!({ "spec": { "minReadySeconds": 10, "progressDeadlineSeconds": 50 } }));
+    api.patch(NAME, &PatchParams::default(), &faster).await?;
+    eventually("the time is repaired", async || {
+        let spec = api.get(NAME).await?.data["spec"].take();
+        ensure!(spec["minReadySeconds"] == 100 && spec["progressDeadlineSeconds"] == 600, "{spec}");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c149_the_repair_of_a_request_removes_only_the_limit_that_came_with_it() -> Result<()> {
     let mut with_request = item(DEPLOYMENT, 0);
     with_request["spec"]["template"]["spec"]["containers"][0]["resources"] = json!({ "requests": { "cpu": "2" } });
-    let (_world, api) = adopted("c149-last", DEPLOYMENT, &with_request).await?;
+    let (_world, api) = adopted("c149-request", DEPLOYMENT, &with_request).await?;
 
     // The request of the class is not valid beside this limit.
-    let container = json!({ "name": "web", "resources": { "requests": { "cpu": "1" }, "limits": { "cpu": "1" } } });
-    let lower = Patch::Strategic(json!({ "spec": { "template": { "spec": { "containers": [container] } } } }));
+    let container = json!({ "name": "web", "resources": { "requests": { "cpu": "1" }, "limits": { "cpu": "1", "memory": "1Gi" } } });
+    let lower =
+        Patch::Strategic(json!({ "spec": { "replicas": 5, "template": { "spec": { "containers": [container] } } } }));
     api.patch(NAME, &PatchParams::default(), &lower).await?;
     eventually("the request is repaired", async || {
-        let resources = api.get(NAME).await?.data["spec"]["template"]["spec"]["containers"][0]["resources"].take();
-        ensure!(resources == json!({ "requests": { "cpu": "2" } }), "{resources}");
+        let spec = api.get(NAME).await?.data["spec"].take();
+        let expected = json!({ "requests": { "cpu": "2" }, "limits": { "memory": "1Gi" } });
+        ensure!(spec["template"]["spec"]["containers"][0]["resources"] == expected && spec["replicas"] == 5, "{spec}");
         Ok(())
     })
     .await

@@ -1,5 +1,5 @@
 //! Finds what others have put in the place of a field of the class, and what is not valid beside that field: another
-//! handler in a probe, or a port with the same name and another number.
+//! handler in a probe, a port with the same name and another number, or a request that was raised with its limit.
 
 use serde_json::Value;
 
@@ -19,6 +19,14 @@ pub(super) fn find(entries: &Entries<'_>, live: &Value, manifest: &Value) -> Vec
 }
 
 fn search(parent: &[String], theirs: &Value, live: &Value, manifest: &Value, found: &mut Vec<Vec<String>>) {
+    if parent.last().is_some_and(|key| key == "f:resources") {
+        found.extend(
+            counterparts(live, manifest)
+                .map(|(side, name)| below(&below(parent, &format!("f:{side}")), &format!("f:{name}"))),
+        );
+        return;
+    }
+
     for (key, theirs) in children(theirs) {
         let step = PathStep::parse(key);
         let Some(value) = step.of(live) else { continue };
@@ -29,6 +37,7 @@ fn search(parent: &[String], theirs: &Value, live: &Value, manifest: &Value, fou
         }
 
         let is_in_the_way = match step {
+            PathStep::Field("localhostProfile") => live["type"] != manifest["type"],
             PathStep::Field(name) => {
                 is_choice(parent) && is_alternative(name, value) && lacks_alternative(live, manifest)
             }
@@ -43,6 +52,17 @@ fn search(parent: &[String], theirs: &Value, live: &Value, manifest: &Value, fou
             found.push(path);
         }
     }
+}
+
+/// The requests of others for the limits that they have changed, and their limits for the requests.
+fn counterparts<'v>(live: &'v Value, manifest: &'v Value) -> impl Iterator<Item = (&'static str, &'v String)> {
+    [("requests", "limits"), ("limits", "requests")].into_iter().flat_map(move |(side, other)| {
+        let amounts = manifest[other].as_object().into_iter().flatten();
+        let changed = amounts.filter(move |(name, amount)| live[other][*name] != **amount).map(|(name, _)| name);
+        changed
+            .filter(move |name| manifest[side][*name].is_null() && !live[side][*name].is_null())
+            .map(move |name| (side, name))
+    })
 }
 
 /// The other fields of a choice, such as the timeout of a probe, fit each alternative.

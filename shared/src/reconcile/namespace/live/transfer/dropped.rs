@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 
 use super::{
     entries::{Entries, HeldField, below, children, holds_itself},
-    parts::{goes_whole, is_element},
+    parts::{goes_whole, is_element, only_tunes},
 };
 use crate::reconcile::namespace::live::{fields::PathStep, marks};
 
@@ -75,7 +75,7 @@ impl Walk<'_, '_> {
 
     /// Returns whether the field, or something in it, stays.
     fn drop_field(&mut self, path: &[String], ours: &Value) -> bool {
-        if goes_whole(path) {
+        if goes_whole(path) && !only_tunes(path, ours) {
             return self.drop_whole(path, ours);
         }
 

@@ -182,6 +182,34 @@ fn c149_a_repair_takes_only_what_is_in_the_place_of_a_field_of_the_class() {
     assert_eq!(entries_after(&transfer), Some(vec![ours(&["image", "readinessProbe/tcpSocket"]), updated(&additions)]));
 }
 
+#[test]
+fn c149_a_repair_takes_the_request_of_a_changed_limit_and_the_file_of_a_changed_profile() {
+    let manifest = json!({
+        "resources": { "limits": { "memory": "256Mi", "cpu": "1" } },
+        "seccompProfile": { "type": "RuntimeDefault" },
+    });
+    let content = json!({
+        "resources": { "limits": { "memory": "512Mi", "cpu": "1" }, "requests": { "memory": "512Mi", "cpu": "1" } },
+        "seccompProfile": { "type": "Localhost", "localhostProfile": "mine.json" },
+    });
+    let in_the_way = ["resources/requests/memory", "seccompProfile/localhostProfile"];
+    let others = ["resources/requests/cpu", "resources/limits/memory", "seccompProfile/type"];
+    let theirs = updated(&[&others[..], &in_the_way].concat());
+
+    let transfer = Transfer::for_repair(&live(content, &[ours(&[]), theirs]), &manifest);
+    assert_eq!(entries_after(&transfer), Some(vec![ours(&in_the_way), updated(&others)]));
+}
+
+#[test]
+fn c148_a_probe_of_a_team_stays_when_the_class_stops_tuning_it() {
+    let probe = ["livenessProbe/.", "livenessProbe/exec/command", "livenessProbe/periodSeconds"];
+    let our_entry = ours(&["livenessProbe/timeoutSeconds"]);
+    let theirs = updated(&[&probe[..], &["livenessProbe/timeoutSeconds"]].concat());
+
+    let transfer = edit(&[our_entry.clone(), theirs], json!({}));
+    assert_eq!(entries_after(&transfer), Some(vec![our_entry, updated(&probe)]));
+}
+
 /// Keys of maps, some of them nested.
 const KEYS: [&str; 6] = ["data/a", "data/b", "spec/x/a", "spec/x/b", "spec/y/z/a", "size"];
 
