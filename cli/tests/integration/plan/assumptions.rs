@@ -16,7 +16,7 @@ fn with_role(name: &str) -> String {
 fn c150_a_renamed_role_needs_a_new_right_unless_the_files_give_it() {
     let [old, new] = ["reader", "pod-reader"].map(with_role);
     let verdict = format!(
-        "{NEEDS_RIGHTS}\nAssumed: the controller needs new rights (bind roles.rbac.authorization.k8s.io/pod-reader); "
+        "{NEEDS_RIGHTS}\nNote: the controller needs new rights (bind roles.rbac.authorization.k8s.io/pod-reader); "
     );
     expect(&old, &new, "--fail-on blocked", 0, &verdict);
     expect(&old, &new, "", 1, "Note: the controller needs new rights");
@@ -45,7 +45,7 @@ fn c142_a_new_namespace_is_in_the_verdict_and_not_below_the_diff() {
     let words = "not in the base, so assumed to be new and to lose nothing: monitoring";
 
     let (_, text) = output(&old, &new, ALL);
-    let verdict = format!("Passed, if monitoring is new: blocked, removals, losses\nAssumed: {words}\n\n");
+    let verdict = format!("Passed, if monitoring is new: blocked, removals, losses\nNote: {words}\n\n");
     assert!(text.starts_with(&verdict) && text.matches(words).count() == 1, "{text}");
     expect(&old, &new, "--fail-on blocked", 0, PASSED);
 
@@ -64,6 +64,12 @@ fn c142_a_class_that_no_namespace_has_is_in_the_verdict() {
     let passed = "Passed, if no namespace has NamespaceClass other: blocked";
     expect(&with_other(5), &with_other(4), "--fail-on blocked", 0, passed);
     expect(&team(&quota(5)), &with_other(4), ALL, 0, passed);
+}
+
+#[test]
+fn c142_files_without_a_namespace_say_so_in_the_verdict() {
+    let only_class = class("team", &quota(5));
+    expect(&only_class, &only_class, ALL, 0, "Passed, if no Namespace changes: ");
 }
 
 #[test]

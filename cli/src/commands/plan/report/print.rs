@@ -243,7 +243,7 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
         };
     }
     for condition in report.conditions_of_verdict().filter(|condition| !gaps.contains(&&condition.words)) {
-        lines += &line(Style::Warning, "Assumed", &condition.words);
+        lines += &line(Style::Warning, "Note", &condition.words);
     }
     for what in verdicts.iter().flat_map(|verdict| &verdict.not_compared).collect::<BTreeSet<_>>() {
         lines += &line(Style::Warning, "Not compared", what);

@@ -46,6 +46,14 @@ pub(super) fn add_to(report: &mut Report, input: &Input, sides: &Sides, next: &C
         add_gaps_of_class(report, &class, sides);
     }
 
+    if input.cluster.namespaces.is_empty() && report.conditions.is_empty() {
+        report.depend_on(Condition {
+            checks: &[FailOn::Blocked, FailOn::Removals, FailOn::Workloads, FailOn::Network, FailOn::Losses],
+            clause: "no Namespace changes".to_owned(),
+            words: "the files have no Namespace, so an edit of a namespace is not checked".to_owned(),
+        });
+    }
+
     let new_namespaces = input.cluster.new_namespaces();
     if !new_namespaces.is_empty() {
         let names = first_few(&new_namespaces, ", ");
