@@ -270,6 +270,21 @@ fn search(waits_for_health: bool, names: &[Name], max_events: usize) {
     check_premises(Suite::Search);
 }
 
+#[test]
+fn c72_c131_a_canary_with_the_name_of_a_deleted_one_has_no_old_failures() {
+    use NamespaceChange::{Fails, IsDeleted, Returns};
+
+    let (mut simulator, mut state) = start(false, &ONE_CANARY);
+    let [is_deleted, returns, fails] = [IsDeleted, Returns, Fails].map(|change| Step::Namespace(Name::Canary, change));
+    for step in [Step::ReconcileClass, is_deleted, returns, Step::Reconcile(Name::Canary), fails] {
+        state.take(step, &mut simulator);
+    }
+    state.settle(&mut simulator);
+
+    assert_eq!(simulator.namespace(state.cluster, Name::Production).version, Some(0));
+    assert!(simulator.class(state.cluster).status.halt().is_some());
+}
+
 const ONE_CANARY: [Name; 2] = [Name::Canary, Name::Production];
 
 #[test]
