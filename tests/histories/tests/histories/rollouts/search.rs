@@ -256,7 +256,9 @@ fn search(waits_for_health: bool, names: &[Name], max_events: usize) {
                 Law::EditNeedsProof.assert(
                     format_args!("Edit(1), {history:?}, {step:?}"),
                     after.is_some() && after != before,
-                    after == Some(next.model.edit) && next.model.may_spread(),
+                    // A namespace that has failed can get a finished version late, when it heals.
+                    after.is_some_and(|version| next.model.finished.contains(&version))
+                        || (after == Some(next.model.edit) && next.model.may_spread()),
                 );
 
                 if !visited.contains(&next) {
