@@ -336,10 +336,9 @@ async fn c70_an_edit_that_no_canary_tries_says_so() -> Result<()> {
     world.namespace("prod").of_class("std").label("owner", "shop").create().await?;
 
     let name = class.name_any();
+    let kubeconfig = world.cp.kubeconfig("c70-untried", &Identity::Admin)?;
     let run = async |command| {
-        let (code, said) = nsclass(world.cp, &Identity::Admin, &["rollout", command, &name]).await?;
-        ensure!(code == 0, "{said}");
-        Ok(said)
+        Program::named("nsclass").args(["rollout", command, &name]).env("KUBECONFIG", &kubeconfig).exits_with(0).await
     };
     let warnings = async || {
         let of_class = ListParams::default().fields(&format!("reason=NoCanary,involvedObject.name={name}"));
