@@ -12,7 +12,7 @@ mod rollouts;
 use nsclass_histories::{
     Suite, World, check_premises,
     events::{Event, Timing, history},
-    model::{CLASSES, Item, NAMESPACES, Spec},
+    model::{CLASS, CLASSES, Item, NAMESPACES, Spec},
     play_random,
 };
 use nsclass_needs::size;
@@ -57,4 +57,18 @@ fn create_namespaces_at_bad_times(world: &mut World) {
     for event in events.into_iter().chain([Event::Delete("base"), recreate("n4")]) {
         world.play(&event, Timing::default());
     }
+}
+
+#[test]
+fn c47_a_namespace_that_waits_and_then_gets_another_class_keeps_its_time() {
+    let crew = Spec { items: vec![Item::Crew], ..Spec::default() };
+    let one = Spec { items: vec![Item::Level], includes: true, ..Spec::default() };
+    let mut world = World::new([crew.clone(), one, crew]);
+    for event in [Event::Delete("one"), Event::Later(1)] {
+        world.play(&event, Timing::default());
+    }
+
+    world.play(&Event::Later(4), Timing { classes_first: false, cut: Some(3), killed: true });
+    world.play(&Event::Label(vec!["n4"], CLASS, Some("two")), Timing::default());
+    assert!(world.operator.servers["n4"].status().unwrap().waits_until().is_some());
 }

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use super::{Pace, Waits};
 use crate::{
     api::NamespaceClassBinding,
-    reconcile::namespace::{Progress, status::waiting::announced_turn},
+    reconcile::namespace::{Intent, Progress, status::waiting::announced_turn},
 };
 
 /// The namespaces that are losing objects, or wait for their turn. One leader has one of these.
@@ -70,8 +70,10 @@ impl Paces {
     /// Must be called after each reconcile. Returns the class whose status changes, because the namespace no longer
     /// waits.
     pub fn reconciled(&mut self, namespace: &str, pass: &Progress) -> Option<String> {
-        // A pass that broke off has not found out whether the namespace still waits.
-        if pass.waits_for_turn() || (!pass.has_ended() && self.turn_of(namespace).is_some()) {
+        // A pass that broke off, or that waits for the finalizer of its class, has not found out whether the namespace
+        // still waits.
+        let has_decided = pass.has_ended() && !matches!(pass.intent(), Intent::AwaitProtection);
+        if pass.waits_for_turn() || (!has_decided && self.turn_of(namespace).is_some()) {
             return None;
         }
         // What is left of a removal that has begun needs no second turn.
