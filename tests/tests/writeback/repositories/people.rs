@@ -71,15 +71,17 @@ async fn f57_a_commit_that_was_not_fetched_yet_is_not_overwritten() -> Result<()
 async fn f57_a_push_overwrites_no_commit_that_came_after_the_fetch_and_restores_none_that_went() -> Result<()> {
     let origin = Origin::with(FILES)?;
     let first = origin.tip()?;
-    let person = origin.person("reviewer")?;
-    person.write("README.md", "A password.\n")?;
-    person.push("Add a note")?;
-
     let remote = local(&origin)?;
     let directory = tempfile::tempdir()?;
     let budget = Budget { repository: 1 << 20, transfer: GENEROUS, local: GENEROUS };
     let repository = Repository::open(git_program(), directory.path(), "copy", budget)?;
     repository.prepare().await?;
+    // The first fetch is shallow, so only a later one has the parent of its commit.
+    repository.fetch(&remote, Some("main")).await?;
+
+    let person = origin.person("reviewer")?;
+    person.write("README.md", "A password.\n")?;
+    person.push("Add a note")?;
     let fetched = repository.fetch(&remote, Some("main")).await?;
 
     person.write("README.md", "Added meanwhile.\n")?;
