@@ -1,4 +1,4 @@
-//! The classes that a process knows, from a watch or from a list, and which of them a namespace gets.
+//! The classes that a process knows, from a watch or from a list, and which class label a namespace gets.
 
 mod facts;
 mod label;

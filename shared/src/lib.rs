@@ -11,12 +11,12 @@
 //! | read and write our kinds and settings | [`api`], [`config`], [`names`], [`deprecated`] |
 //! | parse, validate and render a class | [`class`] |
 //! | find out whether a namespace is managed | [`scope`], [`licence`] |
-//! | find out which class and revision it gets | [`catalog`], [`rollout`], [`claims`] |
-//! | reconcile a namespace, or a class | [`reconcile`] |
+//! | find out what it gets or loses, and reconcile it or its class | [`reconcile`] |
+//! | look up classes, and follow rollouts and claims | [`catalog`], [`rollout`], [`claims`] |
 //! | say why something failed | [`reason`], [`api_error`] |
 //! | run a process | `runtime`, [`lease`], [`usage`] |
 //!
-//! The other modules are small helpers.
+//! The other modules are small helpers, or the paths of earlier releases.
 //!
 //! # Render a class
 //!

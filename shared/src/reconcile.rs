@@ -1,15 +1,13 @@
 //! The reconciles of a [`namespace`] and of a [`class`]. They have no I/O and no clock of their own.
 //!
 //! ```text
-//! catalog ──▶ class: finalizer, revisions, rollout, status ◀── bindings
-//!    │           │ the revision that is due                       ▲
-//!    ▼           ▼                                                │
-//! namespace: input ──▶ Situation ──▶ record: each fate ──▶ pass: requests ──▶ status
+//! class:      catalog, bindings ──▶ finalizer, revisions, rollout ──▶ status of the class
+//! namespace:  catalog, binding ──▶ Wanted ──▶ Situation ──▶ Intent ──▶ fate of each record ──▶ requests ──▶ binding
 //! ```
 //!
 //! | question | file |
 //! | --- | --- |
-//! | What does a namespace get? | `namespace/input/wanted.rs` |
+//! | What does a namespace get? | `namespace/input/wanted.rs`, and `version.rs` for the revision |
 //! | Why is an object deleted? | `namespace/record/rules.rs` |
 //! | In which order are requests sent? | `namespace/pass.rs` |
 //! | Who keeps access? | `namespace/access.rs` |
@@ -21,16 +19,17 @@
 //! - An **item** is the template of an object. It can read **keys**: labels and annotations of the namespace. **Today's**
 //!   keys are the current ones, and the **recorded** keys are in `status.values` of the binding.
 //! - A **revision** identifies the specs of a class and its included classes. An **edit** makes a new one, and a
-//!   **rollout** brings that to the namespaces in steps. The **due** revision is the one that a namespace gets now. A
-//!   revision is **finished** once all namespaces had it, unless an **undo** took it back.
-//! - **Guardrails** are network policies, quotas and limit ranges. **Grants** are roles and role bindings. The **rank** of
-//!   an object is its place in the order: guardrails, plain objects, grants.
+//!   **rollout** brings that to the namespaces in steps. The **due** revision is the one that it gives to a namespace now.
+//!   A revision is **finished** once all namespaces had it, unless an **undo** took it back.
+//! - A **version** is how much of a revision a namespace gets: all, only the guardrails, or nothing.
+//! - **Guardrails** (`Rank::Restriction`) are network policies, quotas and limit ranges. **Grants** are roles and role
+//!   bindings. The **rank** of an object is its place in the order: guardrails, plain objects, grants.
 //! - A grant is **withdrawn** when the class and the guarded keys no longer give it.
 //!
 //! A namespace:
 //! - Its **binding** names the **bound** class, and has a **record** for each managed object and field. The records of
 //!   objects are the **inventory**. A record is **stale** if the class no longer has it.
-//! - Its **own revision** is the one that was last applied to it.
+//! - Its **own revision** is the one that was last applied to it. In a **switch**, it goes from one class to another.
 //! - It is **protected** if it has the label `nsclass.io/protected`. Some public names use that word for the finalizer of
 //!   a class, or for the objects as they were last applied.
 //! - A claimed namespace inherits keys from its **home**. A key is **lagging** if that namespace is no longer a home, and
