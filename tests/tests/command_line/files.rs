@@ -50,9 +50,12 @@ async fn c83_every_command_reads_what_kubectl_reads() -> Result<()> {
         let run = |file: &str| terminal.nsclass(&format!("{name} {arguments} -f {file}")).env("NO_PROXY", "127.0.0.1");
         let expected = run("@/objects.yaml").exits_with(*code).await?;
         says(&expected, &[words])?;
+        // The command that grants new rights repeats the files.
+        let without_files =
+            |text: &str| text.lines().filter(|line| !line.contains(" -f ")).collect::<Vec<_>>().join("\n");
         for file in &files {
             let said = run(file).exits_with(*code).await?;
-            ensure!(said == expected, "{name} -f {file}: {said}");
+            ensure!(without_files(&said) == without_files(&expected), "{name} -f {file}: {said}");
         }
         says(&run("@/top/dir/README.md").exits_with(2).await?, &["README.md:1: "])?;
         says(&run(&format!("{server}/none")).exits_with(2).await?, &["/none cannot be read", "404 Not Found"])?;

@@ -82,7 +82,7 @@ fn c141_the_rules_of_a_bound_role_are_compared() {
 
     let without_sample = |verbs| in_files(verbs).replace(SHOP, "");
     expect(&without_sample("get, patch"), &without_sample("get"), ALL, 2, "ClusterRole dev loses permissions");
-    expect(&without_sample("get"), &without_sample("get, patch"), ALL, 0, PASSED);
+    expect(&without_sample("get"), &without_sample("get, patch"), ALL, 0, "Passed, if no Namespace changes");
 }
 
 #[test]
