@@ -114,6 +114,7 @@ async fn c101_a_namespace_shows_its_inputs_access_and_quotas_and_the_item_that_f
     let stage = Stage::shared().await?;
     let facts = ["<code>shop-devs</code>", "Group shop-devs</strong><span>ClusterRole admin", "pods</strong><span>200"];
     stage.dashboard.says("/namespaces/payments", &facts).await?;
+    stage.dashboard.says("/namespaces/returns", &["icon unknown", "admins</strong><span>empty</span>"]).await?;
     stage
         .dashboard
         .says("/namespaces/newsletter", &["about</strong><p>It does not follow its class (RenderFailed)"])

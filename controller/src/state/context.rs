@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::{Client, ResourceExt, core::PartialObjectMeta};
+use kube::{Client, core::PartialObjectMeta};
 use nsclass_shared::{
+    catalog,
     config::Settings,
-    names,
     runtime::{Latch, Scope, ScopedClient, ServedKinds},
 };
 
@@ -26,7 +26,7 @@ pub use nsclass_shared::scope::WatchedNamespace;
 
 /// The class that a namespace requests, or an empty string.
 pub(crate) fn class_or_empty(namespace: &WatchedNamespace) -> &str {
-    namespace.labels().get(names::CLASS_LABEL).map_or("", String::as_str)
+    catalog::class_of(namespace).unwrap_or_default()
 }
 
 /// The class that a namespace requests, or an empty string.

@@ -143,6 +143,8 @@ impl Stage {
         let except =
             json!({ "metadata": { "annotations": { "nsclass.io/except": "NetworkPolicy/allow-dns,Role/gone" } } });
         Api::<Namespace>::all(self.cp.admin()).patch("search", &PatchParams::default(), &Patch::Merge(except)).await?;
+        let no_admins = json!({ "nsclass.io/name": "team-standard", "team": "shop", "var.nsclass.io/admins": "" });
+        self.namespace("returns", &no_admins).await?;
         self.namespace("old-shop", &json!({})).await?;
         self.class("batch", &batch("40")).await?;
         self.dashboard.says("/classes/batch", &["of 5 namespaces have the latest revision"]).await?;

@@ -238,3 +238,27 @@ fn event(view: &View<'_>, event: &Event) -> Markup {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use nsclass_shared::{
+        identity::{GroupKind, ObjectIdentity},
+        reason::Reason,
+        reconcile::namespace::failure_message,
+    };
+
+    use super::*;
+
+    #[test]
+    fn c101_a_fault_that_the_binding_has_in_other_words_is_shown_once() {
+        let failure = |name: &str, words: &str| {
+            let kind = GroupKind { group: String::new(), kind: "ConfigMap".to_owned() };
+            Failure::of(&ObjectIdentity::new(&kind, Some("shop"), name), Reason::InvalidManifest, words.to_owned())
+        };
+        let ready_message = failure_message(&[failure("about", "refused by the API server")]).unwrap();
+
+        let page = failed(&[failure("about", "first fault"), failure("other", "second fault")], &ready_message).0;
+
+        assert!(!page.contains("first fault") && page.contains("ConfigMap other: second fault"), "{page}");
+    }
+}
