@@ -205,11 +205,9 @@ async fn check_new_rights(
         Err(error) => return report.depend_on(new_rights::unknown(&error)),
     };
 
-    if has_checked_rights {
-        for class in &mut classes {
-            class.requirements.clear();
-        }
-    } else if !classes.is_empty()
+    let mut are_checked = has_checked_rights;
+    if !are_checked
+        && !classes.is_empty()
         && let Some(controller) = rights::Controller::find(&server.client, config, &[]).await
     {
         match controller.lacking(&mut classes).await {
@@ -220,8 +218,15 @@ async fn check_new_rights(
             }
             Err(error) => return report.depend_on(new_rights::unknown(&error)),
         }
+        are_checked = true;
     }
 
+    // Then only the kinds whose resource is unknown remain open.
+    if are_checked {
+        for class in &mut classes {
+            class.requirements.clear();
+        }
+    }
     if let Some(condition) = new_rights::condition(&classes, &remedy) {
         report.depend_on(condition);
     }

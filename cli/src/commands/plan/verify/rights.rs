@@ -62,19 +62,16 @@ impl Controller {
         Ok(missing.into_iter().map(|(class, message)| blocked_item(class, message)).collect())
     }
 
-    /// Those of these rights that it lacks. They leave `classes`, and so do those that it has.
+    /// Notes for each of these rights whether it is granted, and returns the others.
     pub(super) async fn lacking(&self, classes: &mut [ClassPermissions]) -> Result<Vec<BlockedItem>> {
         for needed in classes.iter_mut().flat_map(|class| &mut class.requirements) {
             needed.is_granted = self.account.has(&needed.right).await?;
         }
 
-        let mut blocked = Vec::new();
-        for class in classes {
-            blocked
-                .extend(describe_missing(class).into_iter().map(|message| blocked_item(class.class.clone(), message)));
-            class.requirements.clear();
-        }
-        Ok(blocked)
+        let blocked = classes.iter().flat_map(|class| {
+            describe_missing(class).into_iter().map(|message| blocked_item(class.class.clone(), message))
+        });
+        Ok(blocked.collect())
     }
 
     /// Why it may not write this role binding.
@@ -132,16 +129,18 @@ pub(super) fn added_rights(in_files: &[Value], config: &Config) -> Holder {
             && subject["namespace"] == **account_namespace
     };
     let namespace = |object: &Value| object["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
+    let names_controller = |binding: &&Value| binding["subjects"].as_array().into_iter().flatten().any(is_controller);
+    let own_bindings: Vec<&Value> = in_files.iter().filter(names_controller).collect();
+
     let mut added = Vec::new();
     for role in in_files {
         let is_cluster_role = role["kind"] == "ClusterRole";
         let is_aggregated = is_cluster_role
             && ["true", instance].iter().any(|value| role["metadata"]["labels"][AGGREGATE_LABEL] == *value);
-        let bindings = in_files.iter().filter(|binding| {
+        let bindings = own_bindings.iter().filter(|binding| {
             binding["roleRef"]["kind"] == role["kind"]
                 && binding["roleRef"]["name"] == role["metadata"]["name"]
                 && (is_cluster_role || namespace(binding) == namespace(role))
-                && binding["subjects"].as_array().into_iter().flatten().any(is_controller)
         });
         let places = bindings.map(|binding| (binding["kind"] == "RoleBinding").then(|| namespace(binding)));
         for place in places.chain(is_aggregated.then_some(None)) {
