@@ -2,6 +2,8 @@
 
 mod issuer;
 
+use std::time::Duration;
+
 use anyhow::{Context, Result, ensure};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
@@ -71,6 +73,8 @@ async fn start(demo: &Demo<'_>, stage: &Stage, issuer: &Issuer) -> Result<()> {
 async fn without_licence(demo: &Demo<'_>, issuer: &Issuer) -> Result<()> {
     demo.screen
         .step("Without a licence, new namespaces wait", "Namespaces that are older than the operator are reconciled.");
+    // Creation times are whole seconds, so a namespace of the same second as the operator would count as older.
+    tokio::time::sleep(Duration::from_secs(1)).await;
     namespace(demo, "new").await?;
     waits(demo, "new").await?;
     demo.show_bindings(&["old", "new"]).await?;
