@@ -5,7 +5,6 @@ use k8s_openapi::api::{
     apps::v1::ControllerRevision,
     autoscaling::v2::HorizontalPodAutoscaler,
     core::v1::{ConfigMap, Event, Secret},
-    rbac::v1::Role,
 };
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use nsclass_shared::{
