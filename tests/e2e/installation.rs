@@ -1,5 +1,4 @@
-//! The chart on a real API server, and the metrics and alerts of an installation.
+//! The chart on a real API server, and the metrics of an installation.
 
 mod chart;
 mod metrics;
-mod monitoring;

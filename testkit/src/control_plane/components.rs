@@ -17,6 +17,10 @@ use crate::process::{Launch, Process};
 /// All controllers but those for nodes and their volumes. These have no work without a node, but poll ten times a second.
 const WITHOUT_NODES: &str = "*,-attachdetach,-nodelifecycle";
 
+/// Go collects garbage less often, which takes more memory and less time. It also uses only one processor, because several control planes
+/// run at once.
+const GO_IN_TESTS: [(&str, &str); 2] = [("GOGC", "250"), ("GOMAXPROCS", "1")];
+
 /// Every request, with user and object but without bodies. `RequestReceived` is included: requests that were received and are not complete
 /// show a reader that the log is not up to date (see `audit`). Health probes are omitted, and
 /// what the control plane reads for itself.
@@ -124,13 +128,13 @@ impl Components {
     /// Starts one of the programs with its log in this control plane's directory.
     pub(super) fn launch(&self, program: &str, flags: Vec<String>) -> Result<Process> {
         let log = self.dir.join(format!("{program}.log"));
-        // In tests, Go collects garbage less often. That takes more memory and less time. Benchmarks keep the default.
-        let garbage = cfg!(debug_assertions).then(|| ("GOGC".into(), Some("250".into())));
+        // Benchmarks keep the defaults.
+        let settings = if cfg!(debug_assertions) { &GO_IN_TESTS[..] } else { &[] };
         Process::start(Launch {
             name: program.to_owned(),
             program: if program == "etcd" { &self.etcd } else { &self.kubernetes }.join(program),
             args: flags.into_iter().map(OsString::from).collect(),
-            envs: garbage.into_iter().collect(),
+            envs: settings.iter().map(|&(name, value)| (name.into(), Some(value.into()))).collect(),
             dir: Some(self.dir.clone()),
             stdout: log.clone(),
             stderr: log,

@@ -1,5 +1,6 @@
 //! Write-back from the real API server to a real Git server.
 
+mod absent_rule;
 mod admission;
 mod appliers;
 mod branches;

@@ -110,16 +110,6 @@ fn every_target_that_the_guide_prints_keeps_documents() -> Result<()> {
     Ok(())
 }
 
-#[tokio::test]
-async fn a_target_that_no_rule_uses_gets_a_warning() -> Result<()> {
-    let stage = Stage::open("f20-unused").await?;
-    let _operator = stage.operator().await?;
-    stage.wire().await?;
-    stage.target("pay", "unused", json!({})).await?;
-
-    stage.has_event("NoRules", "for a minute").await
-}
-
 /// Creates the namespace `pay` with its objects, and registers the webhook for it.
 async fn prepare(stage: &Stage, webhook: &Webhook, files: &ServingFiles) -> Result<()> {
     let mut configuration = template_at(webhook.address(), Timeout::Generous)?;

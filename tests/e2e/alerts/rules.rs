@@ -11,7 +11,7 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use crate::installation::monitoring::scenarios::{HEALTHY, SCENARIOS, Scenario, healthy};
+use crate::alerts::scenarios::{HEALTHY, SCENARIOS, Scenario, healthy};
 
 /// The text of the alert file.
 pub(crate) fn alerts_text() -> Result<String> {
@@ -117,9 +117,7 @@ async fn the_scenarios_detect_alerts_that_always_or_never_fire() -> Result<()> {
 fn the_healthy_series_have_the_metrics_of_every_alert() -> Result<()> {
     let healthy = healthy();
     for alert in alerts()? {
-        for name in
-            crate::installation::monitoring::expression::Expression::parse(alert["expr"].as_str().context("no expr")?)?
-                .metrics()
+        for name in crate::alerts::expression::Expression::parse(alert["expr"].as_str().context("no expr")?)?.metrics()
         {
             let is_there = healthy.iter().any(|(series, _)| series.split('{').next() == Some(name));
             ensure!(is_there, "{name} is missing, so a scenario would always be silent");

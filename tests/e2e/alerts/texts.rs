@@ -7,8 +7,8 @@ use nsclass_controller::certs::CertsError;
 use nsclass_webhook::failure::Failure;
 
 use crate::{
+    alerts::rules::{alerts, name},
     guide::anchors,
-    installation::monitoring::rules::{alerts, name},
 };
 
 #[test]

@@ -17,7 +17,7 @@ use nsclass_shared::{lease::Timing, runtime::Supervisor};
 use nsclass_testkit::{ControlPlane, eventually, holds_for, install::ensure_namespace};
 use tokio_util::sync::CancellationToken;
 
-use crate::leadership::candidates::{Running, Setup};
+use crate::failover::candidates::{Running, Setup};
 
 const TIMING: Timing = Timing {
     lease: Duration::from_secs(5),

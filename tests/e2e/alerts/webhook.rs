@@ -12,7 +12,7 @@ use nsclass_testkit::{
 use serde_json::json;
 use tokio::net::TcpStream;
 
-use crate::installation::monitoring::rules::{alerts, name};
+use crate::alerts::rules::{alerts, name};
 
 const WARNING: &str = "a client refuses the serving certificate";
 

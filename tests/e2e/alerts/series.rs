@@ -12,7 +12,7 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use crate::installation::monitoring::{
+use crate::alerts::{
     dashboard::queries,
     expression::Expression,
     rules::{alerts, name},

@@ -12,8 +12,8 @@ use nsclass_testkit::{
 use serde_json::{Value, json};
 
 use crate::{
+    alerts::rules::{alerts, name},
     helpers::classes::{config_map, follows},
-    installation::monitoring::rules::{alerts, name},
 };
 
 const CAUSE: &str = "each object needs an owner";
