@@ -14,7 +14,7 @@ pub fn next(demo: &Demo<'_>) {
     demo.screen.table(
         &["", ""],
         &[
-            pair("cargo demo -- --play", "try it yourself, with kubectl, nsclass and the dashboard"),
+            pair("cargo demo -- --play", "try it with kubectl, nsclass and the dashboard"),
             pair("cargo demo -- --help", "longer demos, also on your own cluster"),
         ],
     );

@@ -252,8 +252,8 @@ rbac:
   # The kinds that the controller may create, for example [{ apiGroups: [""], resources: [configmaps, resourcequotas] },
   # { apiGroups: [networking.k8s.io], resources: [networkpolicies] }].
   kinds: []
-  # Allows roles and role bindings in classes, with the verbs `escalate` and `bind`. Users who can write classes can
-  # then become cluster admin.
+  # Allows roles and role bindings in classes, with the verbs `escalate` and `bind`. Then only the webhook's check
+  # of authors keeps users who can write classes from becoming cluster admin.
   grants: false
   # Lets the controller put namespaces into classes by the `namespaceSelector` of a class, with the verb `use`.
   namespaceSelectors: false

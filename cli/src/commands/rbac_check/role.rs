@@ -19,8 +19,9 @@ use crate::{
     permissions::{ClassPermissions, describe_missing},
 };
 
-const ADMIN: &str = "with these roles, the controller can grant any permission. The webhook accepts a class with roles only from \
-    an author who may grant them too. While that check is off, everyone who can write classes can become cluster admin";
+const ADMIN: &str = "with these roles, the controller can grant any permission. By default, the webhook accepts a class with roles \
+    only from an author who may grant them too. Without that check, everyone who can write classes can become cluster admin; \
+    --help says when it is off";
 
 pub(super) fn name(command: &RbacCheck, class: &str) -> String {
     format!("nsclass-{}-class-{class}", command.instance)

@@ -36,7 +36,7 @@ rules:
   verbs: {{ toJson $verbs }}
 {{- end }}
 {{- if .Values.rbac.grants }}
-# With this role, users who can write classes can become cluster admin.
+# With this role, only the webhook's check of authors keeps users who can write classes from becoming cluster admin.
 {{ include "nsclass.rights" (list . "controller-grants") }}
 {{- end }}
 {{- end }}
