@@ -5,6 +5,7 @@ use std::{
     fs,
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
+    thread,
 };
 
 use anyhow::Result;
@@ -16,10 +17,6 @@ use crate::process::{Launch, Process};
 
 /// All controllers but those for nodes and their volumes. These have no work without a node, but poll ten times a second.
 const WITHOUT_NODES: &str = "*,-attachdetach,-nodelifecycle";
-
-/// Go collects garbage less often, which takes more memory and less time. It also uses only one processor, because several control planes
-/// run at once.
-const GO_IN_TESTS: [(&str, &str); 2] = [("GOGC", "250"), ("GOMAXPROCS", "1")];
 
 /// Every request, with user and object but without bodies. `RequestReceived` is included: requests that were received and are not complete
 /// show a reader that the log is not up to date (see `audit`). Health probes are omitted, and
@@ -128,16 +125,22 @@ impl Components {
     /// Starts one of the programs with its log in this control plane's directory.
     pub(super) fn launch(&self, program: &str, flags: Vec<String>) -> Result<Process> {
         let log = self.dir.join(format!("{program}.log"));
-        // Benchmarks keep the defaults.
-        let settings = if cfg!(debug_assertions) { &GO_IN_TESTS[..] } else { &[] };
         Process::start(Launch {
             name: program.to_owned(),
             program: if program == "etcd" { &self.etcd } else { &self.kubernetes }.join(program),
             args: flags.into_iter().map(OsString::from).collect(),
-            envs: settings.iter().map(|&(name, value)| (name.into(), Some(value.into()))).collect(),
+            // Benchmarks keep the defaults.
+            envs: if cfg!(debug_assertions) { go_settings() } else { Vec::new() },
             dir: Some(self.dir.clone()),
             stdout: log.clone(),
             stderr: log,
         })
     }
+}
+
+/// Go collects garbage less often, which takes more memory and less time. Each program uses half of the processors, because several
+/// control planes run at once.
+fn go_settings() -> Vec<(OsString, Option<OsString>)> {
+    let processors = thread::available_parallelism().map_or(1, |count| count.get().div_ceil(2));
+    vec![("GOGC".into(), Some("250".into())), ("GOMAXPROCS".into(), Some(processors.to_string().into()))]
 }
