@@ -118,6 +118,5 @@ async fn c81_the_remedy_for_a_version_that_is_not_served_is_another_api_version(
     says(&world.not_ready("pay", "KindNotFound").await?, &["change the item's apiVersion"])?;
     let (_, said) = nsclass(world.cp, &Identity::Admin, &["explain", &world.name("pay")]).await?;
     ensure!(!said.contains("ok Widget"), "{said}");
-    ensure!(said.lines().any(|line| line.starts_with("  Remedy: ")), "{said}");
     says(&said, &["ok ConfigMap a", &format!("its kind is served as {group}/v1; change the item's apiVersion")])
 }

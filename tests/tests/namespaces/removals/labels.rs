@@ -31,6 +31,7 @@ async fn c47_removals_are_limited_when_many_namespaces_lose_their_label() -> Res
     ensure!(message.contains(&format!("will be deleted at {turn}")), "{message}");
     let (_, said) = nsclass(cp, &Identity::Admin, &["explain", &world.name(&left[0])]).await?;
     ensure!(said.contains(&format!("The objects are removed at {turn:.0}")), "{said}");
+    ensure!(said.contains("Ready: False (OptingOut): ") && said.contains(".\n  Remedy: "), "{said}");
 
     // Two are labelled again and keep all objects. For one, an annotation lifts the limit.
     for name in &left[..2] {
