@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -37,10 +37,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -64,10 +64,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -87,10 +87,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -110,10 +110,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
@@ -123,10 +123,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/config.yaml
@@ -136,10 +136,10 @@ metadata:
   name: nsclass-config
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -197,10 +197,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -396,8 +396,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -661,8 +661,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -918,8 +918,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1276,8 +1276,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1450,8 +1450,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1685,8 +1685,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -2433,8 +2433,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2688,10 +2688,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2705,10 +2705,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2728,10 +2728,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2745,10 +2745,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2760,10 +2760,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2775,10 +2775,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2791,10 +2791,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2816,10 +2816,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2832,10 +2832,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2847,10 +2847,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2863,10 +2863,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2879,10 +2879,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2896,10 +2896,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2921,10 +2921,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2945,10 +2945,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2967,10 +2967,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -3022,7 +3022,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.12.0
+        image: nsclass:0.13.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -3066,10 +3066,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -3119,7 +3119,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.12.0
+        image: nsclass:0.13.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -3170,10 +3170,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -3199,10 +3199,10 @@ metadata:
   name: nsclass-controller-default
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/cluster/policies.yaml
@@ -3213,8 +3213,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3257,8 +3257,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3294,8 +3294,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3421,8 +3421,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3475,8 +3475,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3649,8 +3649,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3692,8 +3692,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3783,10 +3783,10 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -3822,8 +3822,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3838,8 +3838,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3854,8 +3854,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3870,8 +3870,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3886,8 +3886,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3902,8 +3902,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3918,8 +3918,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: nsclass-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: nsclass-0.13.0
   name: nsclass-lock
 spec:
   matchResources:
@@ -3987,10 +3987,10 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.12.0
+    helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: nsclass-default-own-webhook
