@@ -2,7 +2,7 @@
 //! have.
 //!
 //! Start reading in [`reconcile`]. It collects the facts with [`observe`] and passes them to `nsclass_shared::reconcile::namespace`,
-//! which makes all decisions. [`execute`] sends the resulting requests to the API server.
+//! which decides the steps, and what each write contains. [`execute`] sends the requests, and compares live objects.
 //!
 //! [`nsclass_shared::reconcile`] has the glossary.
 

@@ -10,6 +10,7 @@
 //! | What does a namespace get? | `namespace/input/wanted.rs`, and `version.rs` for the revision |
 //! | Why is an object deleted? | `namespace/record/rules.rs` |
 //! | In which order are requests sent? | `namespace/pass.rs` |
+//! | What does a write send, and which fields of others does it take? | `namespace/write.rs` |
 //! | Who keeps access? | `namespace/access.rs` |
 //! | What does the status of a class say? | `class.rs` |
 //!

@@ -17,8 +17,8 @@ use nsclass_shared::{
         OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
     },
     reconcile::namespace::{
-        ClassState, Cluster, Confirmation, Decision, Desired, Failure, LiveObject, ObjectRef, Outcome, Precondition,
-        Requeue, Situation, Step, Trial, Waiting, cluster_role_of, reconcile, with_fields,
+        Cause, ClassState, Cluster, Confirmation, Decision, Desired, Failure, LiveObject, ObjectRef, Outcome,
+        Precondition, Requeue, Situation, Step, Trial, Waiting, cluster_role_of, reconcile, with_fields,
     },
     scope::WatchedNamespace,
 };
@@ -118,12 +118,16 @@ impl<'a> Simulation<'a> {
     /// Runs to the end, without a request.
     pub(crate) fn run(mut self, existing: &ExistingObjects) -> Self {
         // Without requests, the future is ready at its first poll.
-        self.run_asking(existing, async |_| None).now_or_never();
+        self.run_asking(existing, async |_, _| None).now_or_never();
         self
     }
 
     /// Runs to the end. `ask` can answer a step with what the API server says about it.
-    pub(crate) async fn run_asking(&mut self, existing: &ExistingObjects, ask: impl AsyncFn(&Step) -> Option<Outcome>) {
+    pub(crate) async fn run_asking(
+        &mut self,
+        existing: &ExistingObjects,
+        ask: impl AsyncFn(&Step, Cause<'_>) -> Option<Outcome>,
+    ) {
         for _ in 0..MAX_PASSES {
             let situation = self.situation.clone();
             let pass = reconcile(&mut Assumed { simulation: self, existing, ask: &ask }, &situation).await;
@@ -299,8 +303,12 @@ struct Assumed<'s, 'a, F> {
     ask: F,
 }
 
-impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
+impl<F: AsyncFn(&Step, Cause<'_>) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
     async fn send(&mut self, step: &Step) -> Outcome {
+        self.send_with_cause(step, Cause::default()).await
+    }
+
+    async fn send_with_cause(&mut self, step: &Step, cause: Cause<'_>) -> Outcome {
         if let Some(refused) = self.simulation.refusal(step) {
             return refused;
         }
@@ -312,7 +320,8 @@ impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
             self.simulation.recreated.insert(object.identity.clone());
         }
 
-        let answer = (self.ask)(step).await.filter(|outcome| !(was_deleted && *outcome == Outcome::PreconditionFailed));
+        let answer =
+            (self.ask)(step, cause).await.filter(|outcome| !(was_deleted && *outcome == Outcome::PreconditionFailed));
         let outcome = answer.unwrap_or_else(|| self.simulation.assume(step, self.existing));
         self.simulation.record(step, outcome)
     }
@@ -335,7 +344,7 @@ impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
         if let Some(refused) = self.simulation.refusal(&create) {
             return Trial::from(refused);
         }
-        (self.ask)(&create).await.map_or(Trial::Passed, Trial::from)
+        (self.ask)(&create, Cause::default()).await.map_or(Trial::Passed, Trial::from)
     }
 
     async fn confirm(&mut self, _: Option<&NamespaceClassBinding>) -> Confirmation {

@@ -5,9 +5,7 @@
 //! again. `Read(None)` means that the object does not exist, also in response to a deletion or a patch.
 
 mod apply;
-mod calico;
 mod content;
-mod pod_account;
 mod record;
 mod secrets;
 mod write_log;

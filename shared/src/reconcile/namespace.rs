@@ -10,6 +10,7 @@
 //! | `access` | who gets, keeps and loses access, and what is reported about that |
 //! | `pace` | whether a removal is large, and when it is the turn of a namespace |
 //! | `pass` | the requests, in their order |
+//! | `write` | what a request that writes an object contains, and what follows its refusal ([`Write`]) |
 //! | `status` | the binding that is written, and the [`Report`] |
 //! | `live` | reading and comparing the objects of the API server |
 //!
@@ -31,6 +32,7 @@ pub mod pace;
 pub(crate) mod pass;
 pub(crate) mod record;
 pub(crate) mod status;
+mod write;
 
 pub use input::{
     basis::Basis,
@@ -57,9 +59,7 @@ pub use live::{
     host::with_fields,
     marks,
     object::{Held, LiveObject, Ownership},
-    pull_secrets::{has_pull_secrets, with_pull_secrets},
     role_binding::{cluster_role_of, is_role_binding},
-    transfer::{Transfer, ends_rolling_updates, shares_fields},
 };
 pub use pace::classes::Paces;
 pub use pass::{
@@ -73,4 +73,9 @@ pub use status::{
     binding::is_doubtful,
     progress::Progress,
     report::{Failure, Repair, Report, Requeue, UNREACHABLE, failure_message},
+};
+pub use write::{
+    Write,
+    pull_secrets::{has_pull_secrets, with_pull_secrets},
+    transfer::{Transfer, ends_rolling_updates, shares_fields},
 };

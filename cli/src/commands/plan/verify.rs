@@ -7,5 +7,5 @@ pub(super) mod dry_runs;
 pub(super) mod files;
 mod new_rights;
 mod rights;
-mod shared_fields;
 mod unknown;
+mod writes;

@@ -8,32 +8,28 @@
 //! In this module, `owner` is the namespace for which the object is managed. If `exact` is set, fields that others
 //! added count as a difference. If `marks` is set, the operator's own labels and annotations are compared too.
 
-use std::borrow::Cow;
-
 use http::Request as HttpRequest;
 use kube::{
     ResourceExt,
-    api::{ApiResource, Patch, PatchParams, Request, ValidationDirective},
+    api::{ApiResource, PatchParams, Request},
     core::request::Error as RequestError,
 };
 use nsclass_shared::{
     api_error::Action,
     class::rank::Rank,
-    json::ApplyBody,
-    names,
     reason::Reason,
     reconcile::namespace::{
-        Inspected, ObjectRef, Outcome, Refusal, admission_changed, altered,
-        content::{content, correction},
+        Inspected, ObjectRef, Outcome, Refusal, Write, admission_changed, altered,
+        content::content,
         fields::{changed_by, merge_patch},
-        has_pull_secrets, lacking, opened, with_pull_secrets,
+        lacking, opened,
     },
     runtime::Scoped,
 };
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::{calico, pod_account, write_log::WriteLog};
+use super::write_log::WriteLog;
 use crate::{
     api::{api_errors, requests, seen::Seen},
     state::{context::Context, ranges},
@@ -53,8 +49,7 @@ pub(super) async fn inspect(
         Err(outcome) => return outcome,
     };
 
-    let wanted = stored.manifest_for(object, manifest);
-    let difference = match correcting_patch(context, object, &stored, &wanted, exact).await {
+    let difference = match correcting_patch(context, object, &stored, manifest, exact).await {
         Ok(patch) => {
             // If a write would change nothing but the object differs from its manifest, admission causes the
             // difference.
@@ -99,7 +94,7 @@ pub(super) async fn replace(
 
     let exact = true;
     let dry_run = false;
-    let request = stored.write_request(object, &stored.manifest_for(object, manifest), exact, dry_run);
+    let request = stored.write_request(object, manifest, exact, dry_run);
     let outcome = write(context, log, object, manifest, request, None).await;
     outcome.unwrap_or_else(|error| api_errors::outcome(&error, Action::Update, &object.identity, &stored.resource))
 }
@@ -224,23 +219,7 @@ pub(super) async fn read(context: &Context, owner: &str, object: &ObjectRef) -> 
 }
 
 impl StoredObject {
-    /// Like [`Self::manifest_for`], and also replaces the old service account of a workload.
-    pub(super) fn manifest_for_update(&self, object: &ObjectRef, manifest: &Value) -> Value {
-        let mut manifest = self.manifest_for(object, manifest).into_owned();
-        pod_account::replace_old(&object.identity, &mut manifest, &self.whole, &self.seen.live.own.read());
-        manifest
-    }
-
-    /// The manifest to write. For a service account, it keeps the image pull secrets that others added.
-    fn manifest_for<'m>(&self, object: &ObjectRef, manifest: &'m Value) -> Cow<'m, Value> {
-        if has_pull_secrets(&object.identity) {
-            return Cow::Owned(with_pull_secrets(manifest, Some((&self.seen.live, &self.whole))));
-        }
-        Cow::Borrowed(manifest)
-    }
-
-    /// A request that writes the manifest to this object. If `exact`, it replaces the whole content. Otherwise it is an
-    /// apply, which keeps the fields that others added.
+    /// The request of [`Write::correction`].
     fn write_request(
         &self,
         object: &ObjectRef,
@@ -248,15 +227,8 @@ impl StoredObject {
         exact: bool,
         dry_run: bool,
     ) -> Result<HttpRequest<Vec<u8>>, RequestError> {
-        let params = PatchParams {
-            dry_run,
-            force: !exact,
-            field_manager: Some(names::FIELD_MANAGER.into()),
-            field_validation: Some(ValidationDirective::Ignore),
-        };
-        let body = correction(&self.content, &self.seen.live.uid, manifest, exact);
-        let patch = if exact { Patch::Merge(ApplyBody(&body)) } else { Patch::Apply(ApplyBody(&body)) };
-        Request::new(&self.url).patch(&object.identity.name, &params, &patch)
+        let (params, patch) = Write::correction(&object.identity, manifest, &self.whole, exact);
+        Request::new(&self.url).patch(&object.identity.name, &PatchParams { dry_run, ..params }, &patch)
     }
 }
 
@@ -269,7 +241,7 @@ async fn correcting_patch(
     exact: bool,
 ) -> Result<Option<Value>, Outcome> {
     let live = &stored.content;
-    let wanted = content(manifest);
+    let wanted = content(&Write::wanted(&object.identity, manifest, &stored.whole));
     let Some(patch) = merge_patch(live, &wanted) else { return Ok(None) };
 
     // The contents differ, but perhaps only by defaults. An earlier dry run may have shown that already.
@@ -284,8 +256,7 @@ async fn correcting_patch(
     let request = stored.write_request(object, manifest, exact, dry_run);
     match requests::send::<Value>(&context.client, request).await {
         Ok(written) => {
-            let expected = calico::with_defaults(identity, content(&written), live);
-            let difference = merge_patch(live, &expected);
+            let difference = Write::difference(identity, &stored.whole, &written);
             if difference.is_none() {
                 known_correct.add(hash);
             }

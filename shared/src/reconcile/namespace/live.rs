@@ -1,4 +1,4 @@
-//! Reads and compares the objects of the API server. Nothing here decides what happens to them.
+//! Reads and compares the objects of the API server.
 
 pub(crate) mod altered;
 pub mod content;
@@ -7,7 +7,5 @@ pub mod fields;
 pub(crate) mod host;
 pub mod marks;
 pub(crate) mod object;
-pub(crate) mod pull_secrets;
 pub(crate) mod role_binding;
 pub(crate) mod stateful_set;
-pub(crate) mod transfer;

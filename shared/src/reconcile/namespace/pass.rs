@@ -4,8 +4,8 @@ mod apply;
 mod binding;
 pub(crate) mod cluster;
 mod elsewhere;
-mod fields;
 mod guardrails;
+mod host_fields;
 pub(crate) mod look;
 mod namespace;
 mod remove;
@@ -81,7 +81,7 @@ async fn apply_class(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Re
 
     // One patch sets the new fields and removes the old ones, so a removal begins here.
     turn::store_as_begun(pass).await?;
-    fields::write(pass, hosts).await?;
+    host_fields::write(pass, hosts).await?;
     let allows_access = guardrails::allow_access(pass).await?;
 
     apply::all(pass, Rank::Plain).await?;
@@ -97,7 +97,7 @@ async fn apply_class(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Re
 /// Removes grants first, and guardrails last.
 async fn remove_stale(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Result<(), Stop> {
     remove::all(pass).await?;
-    fields::remove_pod_security(pass, hosts).await?;
+    host_fields::remove_pod_security(pass, hosts).await?;
     turn::give_back_if_unused(pass);
     Ok(())
 }

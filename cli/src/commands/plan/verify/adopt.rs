@@ -10,17 +10,14 @@ use anyhow::{Context, Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
 use kube::{
     Api, ResourceExt,
-    api::{ApiResource, DynamicObject, Patch, PatchParams, ValidationDirective},
+    api::{ApiResource, DynamicObject, PatchParams},
 };
 use nsclass_shared::{
     api::Drift,
     api_error::Action,
-    json::ApplyBody,
-    names::{DOMAIN, FIELD_MANAGER},
+    names::DOMAIN,
     reconcile::namespace::{
-        ClassState, Desired, ObjectRef, Observed, Outcome,
-        content::{content, correction},
-        fields::merge_patch,
+        ClassState, Desired, ObjectRef, Observed, Outcome, Write, content::content, fields::merge_patch,
     },
     scope::WatchedNamespace,
 };
@@ -164,8 +161,7 @@ async fn preview_adoption(
         fields: 0,
         manifest: Topic::of(&desired.identity).map(|_| reduced(&desired.identity, &before)),
     };
-    let stored_content = content(&before);
-    let has_same_content = merge_patch(&stored_content, &content(&manifest)).is_none();
+    let has_same_content = content(&before) == content(&manifest);
     if has_same_content && has_labels_and_annotations(&before, &manifest) {
         return existing;
     }
@@ -173,15 +169,8 @@ async fn preview_adoption(
     // The difference may consist only of defaults. The API server knows them, so send the operator's write as a dry
     // run. An exact object may have no fields beyond its manifest. It gets a merge patch, which can remove such fields.
     let is_exact = desired.exact && desired.settings.drift == Drift::Repair;
-    let body = correction(&stored_content, &existing.live.uid, &manifest, is_exact);
-    let patch = if is_exact { Patch::Merge(ApplyBody(&body)) } else { Patch::Apply(ApplyBody(&body)) };
-    let params = PatchParams {
-        dry_run: true,
-        force: !is_exact,
-        field_manager: Some(FIELD_MANAGER.into()),
-        field_validation: Some(ValidationDirective::Ignore),
-    };
-    match api.patch(&desired.identity.name, &params, &patch).await {
+    let (params, patch) = Write::correction(&desired.identity, &manifest, &json!(stored), is_exact);
+    match api.patch(&desired.identity.name, &PatchParams { dry_run: true, ..params }, &patch).await {
         Ok(after) => {
             let after = comparable_fields(&json!(after));
             if let Some(changes) = merge_patch(&before, &after) {

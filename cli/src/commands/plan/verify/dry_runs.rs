@@ -10,7 +10,7 @@ use clap::ValueEnum;
 use futures::{StreamExt, stream};
 use kube::{
     Api, Client, ResourceExt,
-    api::{DynamicObject, Patch, PatchParams, ValidationDirective},
+    api::{DynamicObject, Patch, PatchParams},
     core::ApiResource,
 };
 use nsclass_shared::{
@@ -18,20 +18,16 @@ use nsclass_shared::{
     api_error::{Action, ApiError, Asked},
     class::schema::Schemas,
     identity::ObjectIdentity,
-    json::ApplyBody,
-    names::{FIELD_MANAGER, SOURCE_VERSION_ANNOTATION},
+    names::SOURCE_VERSION_ANNOTATION,
     reason::Reason,
-    reconcile::namespace::{LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, is_role_binding},
+    reconcile::namespace::{Cause, LiveObject, ObjectRef, Outcome, Refusal, Step, Write, is_role_binding},
     runtime::{ServedKinds, sentence},
     scope::WatchedNamespace,
     text::first_few,
 };
 use serde_json::{Value, json};
 
-use super::{
-    rights::Controller,
-    shared_fields::{self, SharedFields},
-};
+use super::{rights::Controller, writes};
 use crate::{
     cluster::{CHECKED_AT_ONCE, with_managers},
     commands::plan::{
@@ -70,7 +66,7 @@ struct DryRuns {
     shared: SharedByObject,
 }
 
-type SharedByObject = BTreeMap<ObjectIdentity, shared_fields::Findings>;
+type SharedByObject = BTreeMap<ObjectIdentity, writes::Findings>;
 
 impl DryRuns {
     fn added_to(self, effect: &Effect, namespace: &WatchedNamespace) -> Effect {
@@ -196,9 +192,11 @@ fn split_groups(
 impl Server {
     async fn dry_runs(&self, mut simulation: Simulation<'_>) -> DryRuns {
         let shared = RefCell::default();
-        let ask = async |step: &Step| match (step, step.as_patch()) {
+        let ask = async |step: &Step, cause: Cause<'_>| match (step, step.as_patch()) {
             (Step::Apply { object, manifest, precondition, force }, _) => {
-                self.apply(object, manifest, precondition, *force, &shared).await
+                let may_be_shared = true;
+                let write = Write::new(&object.identity, manifest, precondition, *force, cause, may_be_shared);
+                self.apply(object, manifest, write, &shared).await
             }
             _ if step.object().is_some_and(|object| self.lacks_namespace_of(object)) => None,
             (Step::Read(object), _) => Some(self.read(object).await),
@@ -226,8 +224,7 @@ impl Server {
         &self,
         object: &ObjectRef,
         manifest: &Value,
-        precondition: &Precondition,
-        force: bool,
+        write: Write<'_>,
         shared_by_object: &RefCell<SharedByObject>,
     ) -> Option<Outcome> {
         if !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null() {
@@ -249,31 +246,10 @@ impl Server {
             Err(outcome) => return Some(outcome),
         };
 
-        let mut body = manifest.clone();
-        let action = match precondition {
-            Precondition::Absent => {
-                body["metadata"]["resourceVersion"] = json!("1");
-                Action::Create
-            }
-            Precondition::Uid(uid) => {
-                body["metadata"]["uid"] = json!(uid);
-                Action::Update
-            }
-        };
-        let params = PatchParams {
-            dry_run: true,
-            force,
-            field_manager: Some(FIELD_MANAGER.into()),
-            field_validation: Some(ValidationDirective::Ignore),
-        };
-
-        let mut answer = api.patch(&object.identity.name, &params, &Patch::Apply(ApplyBody(&body))).await;
+        let action = write.action();
+        let (answer, findings) = writes::dry_run(&self.client, &api, &object.identity, manifest, write).await;
         if action == Action::Update {
-            let shared = SharedFields::read(&self.client, &api, &object.identity, manifest).await;
-            if answer.as_ref().is_err_and(|error| shared.can_cause(error)) {
-                answer = shared.try_alone(&api, manifest).await;
-            }
-            shared_by_object.borrow_mut().insert(object.identity.clone(), shared.findings());
+            shared_by_object.borrow_mut().insert(object.identity.clone(), findings);
         }
 
         Some(match answer {

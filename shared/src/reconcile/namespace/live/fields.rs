@@ -13,7 +13,7 @@ mod tree;
 
 pub use beside::beside;
 pub use difference::{changed_by, merge_patch};
-pub(super) use step::PathStep;
+pub(crate) use step::PathStep;
 pub(crate) use taken::remove;
 pub use taken::taken;
 pub use tree::Tree;

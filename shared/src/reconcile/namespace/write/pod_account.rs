@@ -3,8 +3,9 @@
 //! The API server keeps `serviceAccountName` and its old alias `serviceAccount` equal. If an apply removes one field,
 //! the API server fills it again from the other. So the apply that removes the account sets both fields.
 
-use nsclass_shared::identity::ObjectIdentity;
 use serde_json::Value;
+
+use crate::identity::ObjectIdentity;
 
 /// The fields of a pod spec that name the service account. If their values differ, the first field takes precedence.
 const FIELDS: [&str; 2] = ["serviceAccountName", "serviceAccount"];

@@ -124,6 +124,11 @@ impl<'a> Entries<'a> {
     }
 }
 
+/// The fields of our entry in a whole object, or null.
+pub(in crate::reconcile::namespace::write) fn our_fields(live: &Value) -> Value {
+    Entries::of(live).and_then(|entries| entries.ours.at(&[]).cloned()).unwrap_or_default()
+}
+
 /// The fields below a field.
 pub(super) fn children(fields: &Value) -> impl Iterator<Item = (&String, &Value)> {
     fields.as_object().into_iter().flatten().filter(|(key, _)| *key != ".")

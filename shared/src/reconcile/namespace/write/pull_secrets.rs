@@ -14,6 +14,14 @@ pub fn has_pull_secrets(object: &ObjectIdentity) -> bool {
 
 /// The manifest to send. An annotation says which entries are the class's, because `managedFields` cannot.
 pub fn with_pull_secrets(manifest: &Value, live: Option<(&LiveObject, &Value)>) -> Value {
+    match live {
+        Some((live, whole)) => merged(manifest, whole, &live.own.read()),
+        None => merged(manifest, &Value::Null, &Value::Null),
+    }
+}
+
+/// The manifest with the entries of others. `our_fields` is our entry in the `managedFields` of `live`.
+pub(super) fn merged(manifest: &Value, live: &Value, our_fields: &Value) -> Value {
     let names = |object: &Value| -> Vec<String> {
         let entries = object[LIST].as_array().into_iter().flatten();
         entries.filter_map(|entry| Some(entry["name"].as_str()?.to_owned())).collect()
@@ -25,10 +33,9 @@ pub fn with_pull_secrets(manifest: &Value, live: Option<(&LiveObject, &Value)>) 
         sent["metadata"]["annotations"][PULL_SECRETS_ANNOTATION] = json!(wanted_names.join(","));
     }
 
-    let Some((live, whole)) = live else { return sent };
-    let mut live_names = names(whole);
-    let owns_list = live.own.read().get(format!("f:{LIST}")).is_some();
-    let our_names: Vec<String> = match whole["metadata"]["annotations"][PULL_SECRETS_ANNOTATION].as_str() {
+    let mut live_names = names(live);
+    let owns_list = our_fields.get(format!("f:{LIST}")).is_some();
+    let our_names: Vec<String> = match live["metadata"]["annotations"][PULL_SECRETS_ANNOTATION].as_str() {
         Some(our_names) => our_names.split(',').map(str::to_owned).collect(),
         // An earlier release applied the list, and no one has changed it since.
         None if owns_list => live_names.clone(),

@@ -15,11 +15,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::marks;
-use crate::text::{few, first_few};
+use crate::{
+    reconcile::namespace::marks,
+    text::{few, first_few},
+};
 use entries::{Entries, HeldField};
 
 pub use dropped::shares_fields;
+pub(super) use entries::our_fields;
 pub use strategy::ends_rolling_updates;
 
 /// The most fields of one manager in a message.

@@ -1,7 +1,9 @@
 //! Works around two differences between the Kubernetes API server and Calico's, which serves `projectcalico.org`.
 
-use nsclass_shared::identity::ObjectIdentity;
+use kube::core::Status;
 use serde_json::{Value, json};
+
+use crate::identity::ObjectIdentity;
 
 const GROUP: &str = "projectcalico.org";
 
@@ -31,7 +33,6 @@ pub(super) fn with_defaults(object: &ObjectIdentity, mut dry_run: Value, live: &
 
 /// Whether Calico refused to create an object because the apply has a resourceVersion. This error proves that the
 /// object does not exist, because an existing object would cause a conflict.
-pub(super) fn refuses_version(object: &ObjectIdentity, error: &kube::Error) -> bool {
-    object.group == GROUP
-        && matches!(error, kube::Error::Api(status) if status.message.contains("must not be set for a Create request"))
+pub(super) fn refuses_version(object: &ObjectIdentity, error: &Status) -> bool {
+    object.group == GROUP && error.message.contains("must not be set for a Create request")
 }
