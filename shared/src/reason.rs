@@ -7,6 +7,7 @@ mod hint;
 mod remark;
 mod vocabulary;
 
+pub(crate) use by_kind::{REFUSED_REPAIR, UNDO_IN_THE_OBJECT};
 pub use hint::Hint;
 pub use remark::Remark;
 pub use vocabulary::vocabulary;

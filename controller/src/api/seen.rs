@@ -57,6 +57,18 @@ pub struct Seen {
     pub live: Box<LiveObject>,
     /// Whether `live` has our entry of `managedFields`, and all others.
     has_all_entries: bool,
+    /// Whether there is an entry apart from ours and those of the status.
+    has_other_writers: bool,
+}
+
+/// What other managers have to do with an object. Each variant includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum OtherManagers {
+    /// They have written its status at most.
+    None,
+    HaveWritten,
+    /// They may hold a field that we hold too.
+    MayShare,
 }
 
 impl Seen {
@@ -65,8 +77,18 @@ impl Seen {
         self.metadata.resource_version.as_deref()
     }
 
+    pub(crate) fn other_managers(&self) -> OtherManagers {
+        if self.may_be_shared() {
+            OtherManagers::MayShare
+        } else if self.has_other_writers {
+            OtherManagers::HaveWritten
+        } else {
+            OtherManagers::None
+        }
+    }
+
     /// Whether another entry of `managedFields` may hold a field that ours holds too.
-    pub(crate) fn may_be_shared(&self) -> bool {
+    pub(super) fn may_be_shared(&self) -> bool {
         let LiveObject { own, others, .. } = &*self.live;
         if !self.has_all_entries || others.is_empty() {
             return !self.has_all_entries;
@@ -101,7 +123,8 @@ impl<'de> Deserialize<'de> for Seen {
         let entries: Vec<Entry> = metadata.read("managedFields");
         let live = Box::new(metadata.live(&entries));
         let has_all_entries = live.own != Tree::default() && live.others.len() + 1 == entries.len();
-        Ok(Self { metadata: named, live, has_all_entries })
+        let has_other_writers = entries.iter().filter(|entry| entry.subresource != "status").count() > 1;
+        Ok(Self { metadata: named, live, has_all_entries, has_other_writers })
     }
 }
 

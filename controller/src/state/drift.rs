@@ -34,7 +34,7 @@ use tokio::{
     time::Instant,
 };
 
-use crate::state::queue::WorkQueue;
+use crate::{api::seen::OtherManagers, state::queue::WorkQueue};
 use coverage::WatchStates;
 use in_use::InUse;
 use suspects::Suspects;
@@ -134,10 +134,10 @@ impl Drift {
         lock(&self.watch_states).coverage(inventory)
     }
 
-    /// Whether other managers may hold fields of this object that we hold too (class.md C148).
-    pub(crate) fn may_be_shared(&self, namespace: &str, object: &ObjectIdentity) -> bool {
+    /// What other managers may have to do with this object (class.md C31).
+    pub(crate) fn other_managers(&self, namespace: &str, object: &ObjectIdentity) -> OtherManagers {
         let is_watched = lock(&self.watch_states).is_listed(&object.group_kind());
-        !is_watched || self.versions.may_be_shared(namespace, object)
+        if is_watched { self.versions.other_managers(namespace, object) } else { OtherManagers::MayShare }
     }
 
     /// Records that a watch has a complete list of the kind. Returns whether it had none before.

@@ -20,8 +20,16 @@ const WITHOUT_DATA: KindFamily = KindFamily("a kind that holds no data", |kind| 
 const GROWN: &str = "if the volume has grown, set at least its size in the class; otherwise correct the item, or add the claim to the \
                      namespace's annotation nsclass.io/except";
 
+/// The words by which a failure says that the API server finds a repair invalid (class.md C149).
+pub(crate) const REFUSED_REPAIR: &str = "the API server refuses the repair";
+/// Its remedy is the same for all kinds, so no kind selects it.
+const REFUSED_REPAIRS: KindFamily = KindFamily("a repair that the API server refuses", |_| false);
+pub(crate) const UNDO_IN_THE_OBJECT: &str =
+    "undo that change in this one object; until then it gets no repair and no edit";
+
 /// The first row that fits counts.
-const REMEDIES: [(Reason, KindFamily, &str); 16] = [
+const REMEDIES: [(Reason, KindFamily, &str); 17] = [
+    (Reason::Drifted, REFUSED_REPAIRS, UNDO_IN_THE_OBJECT),
     (Reason::ImmutableField, VOLUME_CLAIMS, GROWN),
     (Reason::InvalidManifest, VOLUME_CLAIMS, GROWN),
     (Reason::Drifted, VOLUME_CLAIMS, GROWN),
@@ -54,13 +62,13 @@ const REMEDIES: [(Reason, KindFamily, &str); 16] = [
         Reason::InvalidManifest,
         CUSTOM,
         "correct the item, or upgrade the CRD of its kind; if the cause is a field that only the existing object has, \
-         add that field to the old item first, and then repeat the edit without it",
+         change that field in this one object",
     ),
     (
         Reason::InvalidManifest,
         BUILT_IN,
-        "correct the item, or the keys that it reads; if the cause is a field that only the existing object has, add \
-         that field to the old item first, and then repeat the edit without it",
+        "correct the item, or the keys that it reads; if the cause is a field that only the existing object has, change \
+         that field in this one object",
     ),
     (
         Reason::ImmutableField,

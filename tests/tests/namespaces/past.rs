@@ -1,5 +1,9 @@
-//! An object follows its class, whatever has happened to it before (class.md C148).
+//! An object follows its class and keeps what is a team's, whatever has happened to it before (class.md C34, C148, C149).
 
+mod fields;
 mod law;
-mod objects;
+mod model;
 mod others;
+mod pasts;
+mod teams;
+mod workload;

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use super::{content, write_log::WriteLog};
 use crate::{
-    api::{api_errors, requests},
+    api::{api_errors, requests, seen::OtherManagers},
     state::context::Context,
 };
 
@@ -34,8 +34,14 @@ pub(super) async fn apply(
         return Outcome::Refused(Refusal { reason: Reason::KindNotFound, message });
     };
 
-    let may_be_shared = context.drift.may_be_shared(log.owner, &object.identity);
-    let mut write = Write::new(&object.identity, manifest, precondition, force, log.cause, may_be_shared);
+    // The version comes first, so that it is not newer than what is known of other managers.
+    let version = context.drift.versions.latest(log.owner, &object.identity).map(|version| version.to_string());
+    let others = context.drift.other_managers(log.owner, &object.identity);
+    let mut write = Write::new(&object.identity, manifest, precondition, force, log.cause).with_other_managers(
+        version,
+        others >= OtherManagers::HaveWritten,
+        others == OtherManagers::MayShare,
+    );
     let sender = Sender { context, log, object, resource, manifest };
     loop {
         if let Err(outcome) = Box::pin(sender.prepare(&mut write)).await {
@@ -104,7 +110,7 @@ impl Sender<'_> {
     fn warn(&self, warning: &str) {
         let namespace = self.log.owner;
         let object = &self.object.identity;
-        tracing::warn!(namespace, %object, why = warning, "a field is left behind; remove it by hand if it must go");
+        tracing::warn!(namespace, %object, why = warning, "a field is left behind; change it by hand if it must follow the class");
         let note = format!("{}{}: {warning}", object.readable(), object.place(namespace));
         self.context.events.warn_of_namespace(namespace, FIELD_LEFT_BEHIND, &note);
     }
@@ -133,7 +139,7 @@ mod tests {
     fn an_apply_requests_only_metadata_and_accepts_the_whole_object() {
         let object = ObjectIdentity::of_namespace("about");
         let manifest = json!({});
-        let write = Write::new(&object, &manifest, &Precondition::Absent, true, Cause::default(), false);
+        let write = Write::new(&object, &manifest, &Precondition::Absent, true, Cause::default());
 
         let request = apply_request("/api/v1/namespaces", "about", &write).unwrap();
         assert_eq!(request.headers().get_all(ACCEPT).iter().count(), 1);

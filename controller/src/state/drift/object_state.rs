@@ -28,6 +28,8 @@ pub struct Metadata {
     pub(super) is_exact: bool,
     /// Other managers own fields beside ours.
     pub(super) is_extended: bool,
+    /// A change of its content need not show in the metadata, so each version is compared.
+    pub(super) can_change_unseen: bool,
     /// Changes with each change of the object's content.
     pub(super) revision: String,
 }
@@ -44,6 +46,7 @@ impl ObjectState {
             fields: live.fields.clone(),
             is_exact: annotation(names::EXACT_ANNOTATION).map_or(is_copy, |exact| exact == "true"),
             is_extended: !live.beside().is_empty(),
+            can_change_unseen: live.can_change_unseen(),
             // Prefer the generation, because a status update does not change it. Some kinds have none.
             revision: seen
                 .meta()
@@ -82,6 +85,7 @@ impl ObjectState {
                     || metadata.rendered.as_deref() != entry.rendered_hash()
                     || metadata.fields.as_deref() != entry.fields_hash()
                     || (metadata.is_extended && is_exact)
+                    || metadata.can_change_unseen
             }
         }
     }

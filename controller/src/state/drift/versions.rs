@@ -1,4 +1,4 @@
-//! The latest known resourceVersion of each managed object, and whether other managers share fields of that version.
+//! The latest known resourceVersion of each managed object, and what other managers hold in that version.
 //!
 //! The API server also accepts a write that changes nothing, and then returns the version that the object had before.
 //! Such a write gets no line in the log. A version that is missing or outdated here can add a line, and never hides one.
@@ -11,7 +11,7 @@ use std::{
 
 use nsclass_shared::{identity::ObjectIdentity, mutex::lock};
 
-use crate::api::seen::Seen;
+use crate::api::seen::{OtherManagers, Seen};
 
 #[derive(Debug, Default)]
 pub(crate) struct Versions {
@@ -23,8 +23,8 @@ pub(crate) struct Versions {
 #[derive(Clone, Copy, Debug)]
 struct Latest {
     version: u64,
-    /// Only a response or an event with `managedFields` can rule that out.
-    may_be_shared: bool,
+    /// Only a response or an event with `managedFields` can rule out that they share a field.
+    others: OtherManagers,
 }
 
 impl Versions {
@@ -32,8 +32,8 @@ impl Versions {
         self.get(owner, object).map(|latest| latest.version)
     }
 
-    pub(super) fn may_be_shared(&self, owner: &str, object: &ObjectIdentity) -> bool {
-        self.get(owner, object).is_none_or(|latest| latest.may_be_shared)
+    pub(super) fn other_managers(&self, owner: &str, object: &ObjectIdentity) -> OtherManagers {
+        self.get(owner, object).map_or(OtherManagers::MayShare, |latest| latest.others)
     }
 
     fn get(&self, owner: &str, object: &ObjectIdentity) -> Option<Latest> {
@@ -47,25 +47,25 @@ impl Versions {
     }
 
     pub(crate) fn note_seen(&self, owner: &str, object: &ObjectIdentity, seen: &Seen) {
-        self.update(owner, object, seen.version(), Some(seen.may_be_shared()));
+        self.update(owner, object, seen.version(), Some(seen.other_managers()));
     }
 
     /// The watch can be behind the responses, so the highest version stays. After a restore of etcd, a lower version is
     /// the later one, so it can still show that an object is shared.
-    fn update(&self, owner: &str, object: &ObjectIdentity, version: Option<&str>, may_be_shared: Option<bool>) {
+    fn update(&self, owner: &str, object: &ObjectIdentity, version: Option<&str>, others: Option<OtherManagers>) {
         let Some(version) = version.and_then(|version| version.parse::<u64>().ok()) else { return };
         let key = self.hasher.hash_one(object);
 
         let mut by_owner = lock(&self.by_owner);
-        let unknown = Latest { version, may_be_shared: true };
+        let unknown = Latest { version, others: OtherManagers::MayShare };
         let latest = by_owner.entry(owner.to_owned()).or_default().entry(key).or_insert(unknown);
         if version > latest.version {
             *latest = unknown;
         }
-        if let Some(may_be_shared) = may_be_shared
-            && (may_be_shared || version == latest.version)
+        if let Some(others) = others
+            && (others > latest.others || version == latest.version)
         {
-            latest.may_be_shared = may_be_shared;
+            latest.others = others;
         }
     }
 
@@ -105,7 +105,8 @@ mod tests {
     fn c148_only_the_latest_version_can_show_that_an_object_is_not_shared() {
         let versions = Versions::default();
         let object = ObjectIdentity::of_namespace("shop");
-        assert!(versions.may_be_shared("shop", &object));
+        let others = |may_share| if may_share { OtherManagers::MayShare } else { OtherManagers::None };
+        assert_eq!(versions.other_managers("shop", &object), others(true));
 
         for (version, seen, expected) in [
             ("10", None, true),
@@ -116,8 +117,8 @@ mod tests {
             ("11", Some(false), false),
             ("12", None, true),
         ] {
-            versions.update("shop", &object, Some(version), seen);
-            assert_eq!(versions.may_be_shared("shop", &object), expected, "after {version}, {seen:?}");
+            versions.update("shop", &object, Some(version), seen.map(others));
+            assert_eq!(versions.other_managers("shop", &object), others(expected), "after {version}, {seen:?}");
         }
     }
 }

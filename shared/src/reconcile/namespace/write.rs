@@ -1,4 +1,4 @@
-//! Builds the requests that give an object the content of its manifest (class.md C31, C148, C149).
+//! Builds the requests that give an object the content of its manifest (class.md C31, C34, C148, C149).
 //!
 //! A [`Write`] says whether the object must be read first, which patches come before the apply, what the apply contains,
 //! and what follows a refusal. It does no I/O. The controller sends its requests, and the plan sends them as dry runs:
@@ -38,7 +38,9 @@ use super::pass::{
     cluster::{Cause, Purpose},
     step::{Outcome, Precondition, Refusal},
 };
-use crate::{api_error::Action, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason};
+use crate::{
+    api::Drift, api_error::Action, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason,
+};
 use pull_secrets::has_pull_secrets;
 use transfer::{Transfer, ends_rolling_updates, our_fields};
 
@@ -47,69 +49,82 @@ type Request = (PatchParams, Patch<Box<RawValue>>);
 
 /// The creation or update of one object by a server-side apply, with the requests that the apply depends on.
 #[derive(Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 pub struct Write<'a> {
     object: &'a ObjectIdentity,
     manifest: &'a Value,
     precondition: &'a Precondition,
     force: bool,
-    purpose: Purpose<'a>,
-    /// Why the object must be read before the next request.
-    read: Option<Read>,
+    cause: Cause<'a>,
+    needs_object: bool,
     was_read: bool,
+    /// The resourceVersion that the apply was built for, if it is known and no patch changes it.
+    version: Option<String>,
     /// What is applied, without the precondition.
     body: Value,
-    /// Calico has refused the precondition of a creation.
-    omits_precondition: bool,
     transfer: Transfer,
     /// The patch that is still to be sent before the apply.
     patch: Option<Value>,
-    /// Whether a refused apply has been prepared again.
-    was_retried: bool,
+    /// Each kind of refusal leads to one more try at most.
+    retries: Vec<Retry>,
+    /// The outcome of the last apply. It stands if the live object shows nothing else to try.
+    refused: Option<Outcome>,
 }
 
-#[derive(Debug)]
-enum Read {
-    /// The apply depends on the live object.
-    First,
-    /// The apply was refused with this outcome, and a field of the live object can be the cause.
-    AfterRefusal(Outcome),
+/// Why a refused apply is tried again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Retry {
+    /// Calico refuses the precondition of a creation.
+    Precondition,
+    /// The manifest may be invalid only together with a field of the live object.
+    Invalid,
+    /// Another manager holds a field that the edit changes.
+    Conflict,
 }
 
 impl<'a> Write<'a> {
-    /// The write for a [`Step::Apply`](super::Step::Apply). `may_be_shared` is false only if it is known that no other
-    /// manager holds a field of ours.
+    /// The write for a [`Step::Apply`](super::Step::Apply).
     pub fn new(
         object: &'a ObjectIdentity,
         manifest: &'a Value,
         precondition: &'a Precondition,
         force: bool,
         cause: Cause<'a>,
-        may_be_shared: bool,
     ) -> Self {
-        let is_update = *precondition != Precondition::Absent;
-        let is_edit = cause.purpose == Purpose::Converge;
-        let depends_on_live =
-            has_pull_secrets(object) || pod_account::can_stay(object, manifest) || (is_edit && may_be_shared);
-
-        Self {
+        let write = Self {
             object,
             manifest,
             precondition,
             force,
-            purpose: cause.purpose,
-            read: (is_update && depends_on_live).then_some(Read::First),
+            cause,
+            needs_object: false,
             was_read: false,
+            version: None,
             body: with_entries_of_others(object, manifest, &Value::Null),
-            omits_precondition: false,
             transfer: Transfer::default(),
             patch: None,
-            was_retried: false,
-        }
+            retries: Vec::new(),
+            refused: None,
+        };
+        write.with_other_managers(None, true, true)
+    }
+
+    /// Saves the read before an edit, if the caller knows a `version` of the object: whether other managers may have
+    /// written it apart from its status, and whether they may hold a field that we hold too.
+    #[must_use]
+    pub fn with_other_managers(mut self, version: Option<String>, may_have_written: bool, may_share: bool) -> Self {
+        self.version = version;
+        let others_matter = if self.force { may_share } else { may_have_written };
+        let depends_on_live = has_pull_secrets(self.object)
+            || pod_account::can_stay(self.object, self.manifest)
+            || (self.is_edit() && others_matter);
+        self.needs_object = self.action() == Action::Update && depends_on_live;
+        self
     }
 
     /// Whether [`Self::prepare`] comes before the next request.
     pub fn needs_object(&self) -> bool {
-        self.read.is_some()
+        self.needs_object
     }
 
     /// Builds the next requests from the whole live object, with its `managedFields`.
@@ -120,22 +135,31 @@ impl<'a> Write<'a> {
         if !matches!(self.precondition, Precondition::Uid(uid) if live["metadata"]["uid"] == **uid) {
             return Err(Outcome::PreconditionFailed);
         }
-        let read = self.read.take();
+        self.needs_object = false;
         self.was_read = true;
 
-        self.body = with_entries_of_others(self.object, self.manifest, live);
-        pod_account::replace_old(self.object, &mut self.body, live, &our_fields(live));
-
-        self.transfer = match (self.purpose, &read) {
-            (Purpose::Converge, _) => Transfer::for_edit(live, &self.body),
-            (Purpose::Repair(_), Some(Read::AfterRefusal(_))) => Transfer::for_repair(live, &self.body),
+        let mut body = with_entries_of_others(self.object, self.manifest, live);
+        pod_account::replace_old(self.object, &mut body, live, &our_fields(live));
+        self.transfer = match self.cause.purpose {
+            Purpose::Converge if self.force => Transfer::for_edit(live, &body),
+            Purpose::Converge => {
+                let after_conflict = self.retries.contains(&Retry::Conflict);
+                Transfer::for_edit_beside_others(live, &mut body, self.ignores(), after_conflict)
+            }
+            Purpose::Repair(_) if self.retries.contains(&Retry::Invalid) => Transfer::for_repair(live, &body),
             // An adoption removes nothing, and a repair begins with the apply alone.
             _ => Transfer::default(),
         };
         self.patch = self.transfer.patch().cloned();
+        self.version = match self.patch {
+            None => live["metadata"]["resourceVersion"].as_str().map(str::to_owned),
+            Some(_) => None,
+        };
 
-        match read {
-            Some(Read::AfterRefusal(outcome)) if self.patch.is_none() => Err(outcome),
+        let is_same_again = self.patch.is_none() && body == self.body;
+        self.body = body;
+        match self.refused.take() {
+            Some(outcome) if is_same_again => Err(outcome),
             _ => Ok(()),
         }
     }
@@ -152,15 +176,17 @@ impl<'a> Write<'a> {
     /// # Errors
     /// The outcome of the write, if it cannot go on.
     pub fn after_refused_patch(&mut self, outcome: Outcome) -> Result<(), Outcome> {
-        // Admission can refuse the old content, which the edit corrects. So the edit must not wait for this.
-        if matches!(
+        // Admission can refuse the old content, which the edit corrects. So the edit goes on, unless a team would lose
+        // something.
+        let is_about_content = matches!(
             outcome,
             Outcome::Refused(Refusal { reason: Reason::AdmissionDenied | Reason::InvalidManifest, .. })
-        ) {
-            self.transfer.give_up();
-            return Ok(());
+        );
+        if !is_about_content || self.transfer.protects() {
+            return Err(outcome);
         }
-        Err(outcome)
+        self.transfer.give_up();
+        Ok(())
     }
 
     /// Whether the apply creates or updates.
@@ -172,41 +198,62 @@ impl<'a> Write<'a> {
     pub fn apply(&self) -> Request {
         let mut body = self.body.clone();
         match self.precondition {
-            _ if self.omits_precondition => {}
+            _ if self.retries.contains(&Retry::Precondition) => {}
             // An apply with an outdated resourceVersion can only create. If the object exists, even a forced apply
             // conflicts.
             Precondition::Absent => body["metadata"]["resourceVersion"] = json!("1"),
             Precondition::Uid(uid) => body["metadata"]["uid"] = json!(uid),
         }
+        if let Some(version) = self.required_version() {
+            body["metadata"]["resourceVersion"] = json!(version);
+        }
         (params(self.force), Patch::Apply(encoded(&body)))
+    }
+
+    /// The apply for a dry run, which cannot follow a patch. It forces if only the patch ends its conflicts.
+    pub fn apply_without_patches(&self) -> Request {
+        let (params, apply) = self.apply();
+        (PatchParams { force: self.force || self.transfer.ends_all_conflicts(), ..params }, apply)
     }
 
     /// The outcome of the write, or `None` if it is tried again. `error` is the API server's response to a refused apply.
     pub fn after_apply(&mut self, mut outcome: Outcome, error: Option<&Status>) -> Option<Outcome> {
-        if !self.omits_precondition && error.is_some_and(|error| calico::refuses_version(self.object, error)) {
-            self.omits_precondition = true;
+        if outcome == Outcome::PreconditionFailed && !self.was_read && self.required_version().is_some() {
+            self.needs_object = true;
             return None;
         }
 
-        let Outcome::Refused(Refusal { reason: Reason::InvalidManifest, message }) = &mut outcome else {
-            return Some(outcome);
-        };
-        if let Some(warning) = self.warning() {
-            *message = format!("{message}; {warning}");
+        let Outcome::Refused(refusal) = &mut outcome else { return Some(outcome) };
+        if refusal.reason == Reason::InvalidManifest
+            && let Some(warning) = self.warning()
+        {
+            refusal.message = format!("{}; {warning}", refusal.message);
         }
 
-        // The manifest may be invalid only together with a field of the live object.
-        let live_can_be_the_cause = match self.purpose {
-            Purpose::Repair(_) => true,
-            Purpose::Converge => !self.was_read && ends_rolling_updates(self.manifest),
-            _ => false,
-        };
-        if self.was_retried || self.action() == Action::Create || !live_can_be_the_cause {
-            return Some(outcome);
+        let retry = self.retry_after(refusal.reason, error).filter(|retry| !self.retries.contains(retry));
+        let Some(retry) = retry else { return Some(outcome) };
+        self.retries.push(retry);
+        if retry != Retry::Precondition {
+            self.needs_object = true;
+            self.refused = Some(outcome);
         }
-        self.was_retried = true;
-        self.read = Some(Read::AfterRefusal(outcome));
         None
+    }
+
+    fn retry_after(&self, reason: Reason, error: Option<&Status>) -> Option<Retry> {
+        if self.action() == Action::Create {
+            return error
+                .is_some_and(|error| calico::refuses_version(self.object, error))
+                .then_some(Retry::Precondition);
+        }
+        match (reason, self.cause.purpose) {
+            (Reason::InvalidManifest, Purpose::Repair(_)) => Some(Retry::Invalid),
+            (Reason::InvalidManifest, Purpose::Converge) if !self.was_read && ends_rolling_updates(self.manifest) => {
+                Some(Retry::Invalid)
+            }
+            (Reason::ApplyConflict, Purpose::Converge) if !self.was_read || self.ignores() => Some(Retry::Conflict),
+            _ => None,
+        }
     }
 
     /// Names the fields that do not follow the edit, with their managers.
@@ -217,6 +264,20 @@ impl<'a> Write<'a> {
     /// Whether the edit drops a field that a dry run of the apply alone would keep.
     pub fn hides_a_removal(&self) -> bool {
         self.transfer.moves_dropped_fields()
+    }
+
+    /// A key that a team has just applied as `stringData` causes no conflict, so only a precondition protects it.
+    fn required_version(&self) -> Option<&str> {
+        let is_unprotected = self.is_edit() && !self.force && self.object.group_kind().is("", "Secret");
+        if is_unprotected { self.version.as_deref() } else { None }
+    }
+
+    fn is_edit(&self) -> bool {
+        self.action() == Action::Update && self.cause.purpose == Purpose::Converge
+    }
+
+    fn ignores(&self) -> bool {
+        self.cause.drift == Some(Drift::Ignore)
     }
 }
 

@@ -208,9 +208,14 @@ async fn c37_the_remedy_for_a_default_that_blocks_an_edit_keeps_the_object() -> 
     let of_map = || class(json!({ "name": "data", "configMap": { "name": "data" } }));
     world.class("pay", of_map()).await?;
     let message = world.not_ready("pay", "InvalidManifest").await?;
-    says(&message, &["more than 1 volume type", "only the existing object has", "add that field to the old item"])?;
+    says(
+        &message,
+        &["more than 1 volume type", "only the existing object has", "change that field in this one object"],
+    )?;
 
-    roll_out(&world, "pay", class(json!({ "name": "data", "emptyDir": { "sizeLimit": "1Mi" } }))).await?;
+    let volumes = json!([{ "name": "data", "configMap": { "name": "data" } }]);
+    let by_hand = Patch::Merge(json!({ "spec": { "template": { "spec": { "volumes": volumes } } } }));
+    deployments(&world, "pay").patch("web", &PatchParams::default(), &by_hand).await?;
     roll_out(&world, "pay", of_map()).await?;
     let after = deployments(&world, "pay").get("web").await?;
     let volume = &after.data["spec"]["template"]["spec"]["volumes"][0];

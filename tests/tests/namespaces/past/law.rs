@@ -1,269 +1,476 @@
-//! The law: after any past, an edit leaves an object like that of a new namespace, with all that others have added.
+//! The law of writes, on the real API server. After any past, under each setting of `drift`, and whatever a team and
+//! the class then do:
 //!
-//! Each past has a namespace. kubectl and Helm are the real programs. Flux is a server-side apply with its field manager.
+//! - **Kept:** the object has its UID, and a team's value stays unless C34, C148 or C149 gives it to the class.
+//! - **Arrived:** the other fields of the item are as in a new namespace, or the binding or an event names the object.
+//!
+//! `PROPTEST_RNG_SEED` chooses the combinations. `kinds.yaml` has their parts, and `model.rs` what is expected.
 
-use std::{fs, path::PathBuf};
+use std::{collections::BTreeMap, path::PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use fastrand::Rng;
+use futures::future::try_join_all;
+use k8s_openapi::api::events::v1::Event;
 use kube::{
-    Api,
-    api::{DeleteParams, DynamicObject, Patch, PatchParams, PostParams},
+    Api, ResourceExt,
+    api::{DynamicObject, ListParams, Patch, PatchParams},
 };
 use nsclass_shared::{
-    names::{EXCEPT_ANNOTATION, FIELD_MANAGER, MANAGED_LABEL},
-    reconcile::namespace::{content::content, fields::merge_patch},
+    api::{Drift, NamespaceClassBinding},
+    names::{FIELD_MANAGER, MANAGED_LABEL},
+    reconcile::namespace::fields::merge_patch,
 };
-use nsclass_testkit::{
-    ControlPlane, Identity, Operator, OperatorOptions, ScratchDir, World, assets, eventually, helm::Helm,
-};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, World, eventually};
 use serde_json::{Value, json};
-use tokio::process::Command;
 
-use super::objects::{KINDS, NAME, NUMBER_OF_EDITS, add_own, change_by_hand, item, store_definition};
-use crate::helpers::classes::{follows, objects};
+use super::{
+    fields::{self, Fields, get, is_element, overlap, wholes_around},
+    model::{Change, Kind, Made, NAME, Story, Table},
+    pasts::{Objects, Past},
+};
 
-/// The namespaces whose objects another tool has created.
-const ADOPTED: [&str; 4] = ["kubectl", "server-side", "helm", "flux"];
-/// The namespaces whose objects the operator has created.
-const CREATED: [&str; 6] = ["untouched", "restored", "lost-managers", "exported", "repaired", "excepted"];
+/// The managers of a team's server-side applies, before the first and the second edit. A class replaces the first of
+/// each pair, and the other keeps its fields (C148).
+const APPLIERS: [[&str; 2]; 2] = [["helm-controller", "team-tool"], ["argocd-controller", "other-tool"]];
 
 #[tokio::test]
-async fn c148_after_any_past_an_edit_gives_what_a_new_namespace_gets() -> Result<()> {
-    let cp = ControlPlane::exclusive().await?;
-    cp.apply_yaml(&store_definition().to_string()).await?;
-    let operator = Operator::start(&cp, OperatorOptions::default()).await?;
-    let fleet = Fleet {
-        world: World::new(&cp, "past"),
-        kubeconfig: cp.kubeconfig("past", &Identity::Admin)?,
-        dir: ScratchDir::new("nsclass-past-")?,
-    };
-
-    fleet.set_class(0).await?;
-    for short in CREATED {
-        fleet.create_namespace(short).await?;
+async fn c34_c148_c149_an_object_keeps_what_is_a_teams_and_gets_the_rest_of_its_item() -> Result<()> {
+    let seed = std::env::var("PROPTEST_RNG_SEED").map_or(Ok(1), |seed| seed.parse())?;
+    let mut dice = Rng::with_seed(seed);
+    for round in 0..nsclass_testkit::size(1, 5) {
+        play(&mut dice).await.with_context(|| format!("with PROPTEST_RNG_SEED={seed}, in round {round}"))?;
     }
-    ensure!(operator.program().terminate().await?.success(), "it did not stop in order");
-    fleet.restore("restored").await?;
-    let operator = Operator::start(&cp, OperatorOptions::default()).await?;
-    fleet.adopt().await?;
-    fleet.lose_managers("lost-managers").await?;
-    fleet.export_and_apply("exported").await?;
-    fleet.edit_by_hand("repaired", change_by_hand).await?;
-    fleet.except_and_take_back("excepted").await?;
-    fleet.until_reconciled().await?;
+    Ok(())
+}
 
-    fleet.edit_and_compare(1).await?;
+async fn play(dice: &mut Rng) -> Result<()> {
+    let cp = ControlPlane::exclusive().await?;
+    let table = Table::read()?;
+    for definition in &table.definitions {
+        cp.apply_yaml(&definition.to_string()).await?;
+    }
+    let start = async || Operator::start(&cp, OperatorOptions::default()).await;
+    let mut fleet = Fleet::new(&cp, &table.kinds, dice)?;
+
+    let operator = start().await?;
+    fleet.create().await?;
+    stop(operator).await?;
+    fleet.live_through(|past| past == Past::Restored).await?;
+    let operator = start().await?;
+    fleet.live_through(|past| past != Past::Restored).await?;
+    fleet.until_managed().await?;
+
+    fleet.let_teams_work(dice).await?;
+    fleet.check().await?;
+    fleet.edit_classes(dice).await?;
+    fleet.check().await?;
+    fleet.let_teams_work(dice).await?;
+    fleet.check().await?;
 
     // The next controller has seen none of this, and finds the edit when it starts.
-    ensure!(operator.program().terminate().await?.success(), "it did not stop in order");
-    fleet.set_class(NUMBER_OF_EDITS).await?;
-    let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
-    fleet.edit_and_compare(NUMBER_OF_EDITS).await
+    stop(operator).await?;
+    fleet.edit_classes(dice).await?;
+    let _operator = start().await?;
+    fleet.check().await
 }
 
-struct Fleet {
+async fn stop(operator: Operator) -> Result<()> {
+    ensure!(operator.program().terminate().await?.success(), "it did not stop in order");
+    Ok(())
+}
+
+struct Fleet<'a> {
     world: World,
     kubeconfig: PathBuf,
-    dir: ScratchDir,
+    kinds: &'a [Kind],
+    classes: Vec<Class>,
+    tenants: Vec<Tenant>,
+    /// How many edits each class has had.
+    edits: usize,
 }
 
-/// The pasts.
-impl Fleet {
-    async fn adopt(&self) -> Result<()> {
-        for short in ADOPTED {
-            self.world.namespace(short).create().await?;
+struct Class {
+    short: String,
+    drift: Drift,
+    /// Whether its second edit undoes the first.
+    undoes: bool,
+    /// By kind, the item after each edit.
+    versions: Vec<Vec<Fields>>,
+    generation: Option<i64>,
+}
+
+/// A namespace. Its lists are by kind.
+struct Tenant {
+    short: String,
+    class: usize,
+    past: Past,
+    uids: Vec<Value>,
+    team: Vec<Vec<Made>>,
+}
+
+/// The set-up.
+impl<'a> Fleet<'a> {
+    /// Each setting of `drift` has two classes, which share a namespace for each past.
+    fn new(cp: &ControlPlane, kinds: &'a [Kind], dice: &mut Rng) -> Result<Self> {
+        let mut classes = Vec::new();
+        let mut tenants = Vec::new();
+        for drift in [Drift::Repair, Drift::Report, Drift::Ignore] {
+            let mut pasts = Past::ALL;
+            dice.shuffle(&mut pasts);
+            for (undoes, pasts) in [true, false].into_iter().zip(pasts.chunks(Past::ALL.len() / 2)) {
+                for &past in pasts {
+                    let short = format!("{drift:?}-{past:?}-{}", tenants.len()).to_lowercase();
+                    let team = kinds.iter().map(|kind| Vec::from_iter(deployed_change(kind, past))).collect();
+                    tenants.push(Tenant { short, class: classes.len(), past, uids: Vec::new(), team });
+                }
+                let versions = kinds.iter().map(|kind| vec![kind.item.clone()]).collect();
+                classes.push(Class {
+                    short: format!("class-{}", classes.len()),
+                    drift,
+                    undoes,
+                    versions,
+                    generation: None,
+                });
+            }
         }
-
-        let manifests = old_manifests();
-        self.kubectl_apply("kubectl", &manifests, &[]).await?;
-        self.kubectl_apply("server-side", &manifests, &["--server-side"]).await?;
-        self.kubectl_apply("flux", &manifests, &["--server-side", "--field-manager=kustomize-controller"]).await?;
-
-        let chart = self.dir.path().join("chart");
-        fs::create_dir_all(chart.join("templates"))?;
-        fs::write(chart.join("Chart.yaml"), "{ apiVersion: v2, name: shop, version: 1.0.0 }")?;
-        fs::write(chart.join("templates/all.yaml"), documents(&manifests))?;
-        let install = ["install", "shop", chart.to_str().context("a path")?, "-n", &self.world.name("helm")];
-        Helm::find()?.on(&self.kubeconfig).run(install)?.ok()?;
-
-        for short in ADOPTED {
-            self.world.join(short, "shop").await?;
-        }
-        Ok(())
+        let kubeconfig = cp.kubeconfig("past", &Identity::Admin)?;
+        Ok(Self { world: World::new(cp, "past"), kubeconfig, kinds, classes, tenants, edits: 0 })
     }
 
-    async fn restore(&self, short: &str) -> Result<()> {
-        for kind in KINDS {
-            let backup = serde_json::from_value(self.export(short, kind).await?)?;
-            self.api(short, kind).delete(NAME, &DeleteParams::default()).await?;
-            self.api(short, kind).create(&written_by("velero"), &backup).await?;
-        }
-        Ok(())
-    }
-
-    async fn lose_managers(&self, short: &str) -> Result<()> {
-        let reset = Patch::Merge(json!({ "metadata": { "managedFields": [{}] } }));
-        for kind in KINDS {
-            self.api(short, kind).patch(NAME, &PatchParams::default(), &reset).await?;
-        }
-        Ok(())
-    }
-
-    async fn export_and_apply(&self, short: &str) -> Result<()> {
-        let mut exported = Vec::new();
-        for kind in KINDS {
-            exported.push(self.export(short, kind).await?);
-        }
-        self.kubectl_apply(short, &exported, &["--server-side"]).await?;
-        self.kubectl_apply(short, &exported, &[]).await
-    }
-
-    async fn except_and_take_back(&self, short: &str) -> Result<()> {
-        let except = async |objects: Option<String>| {
-            let patch = Patch::Merge(json!({ "metadata": { "annotations": { EXCEPT_ANNOTATION: objects } } }));
-            self.world.namespaces().patch(&self.world.name(short), &PatchParams::default(), &patch).await
+    async fn create(&mut self) -> Result<()> {
+        self.store_classes().await?;
+        let create = async |tenant: &Tenant| {
+            self.world.namespace(&tenant.short).create().await?;
+            if !tenant.past.is_adopted() {
+                let class = &self.classes[tenant.class].short;
+                self.world.join(&tenant.short, class).await?;
+                self.world.ready(&tenant.short, class).await?;
+            }
+            Ok::<_, anyhow::Error>(())
         };
+        try_join_all(self.tenants.iter().map(create)).await.map(drop)
+    }
 
-        except(Some(KINDS.map(|[_, kind, _]| format!("{kind}/{NAME}")).join(","))).await?;
-        for kind in KINDS {
-            let is_released = async || {
-                let labels = self.get(short, kind).await?["metadata"]["labels"].take();
-                ensure!(labels[MANAGED_LABEL].is_null(), "{labels}");
-                Ok(())
-            };
-            eventually("the object is released", is_released).await?;
+    async fn live_through(&self, is_due: fn(Past) -> bool) -> Result<()> {
+        let live_through = async |tenant: &Tenant| {
+            self.objects(tenant).live_through(tenant.past).await.with_context(|| tenant.short.clone())?;
+            self.world.join(&tenant.short, &self.classes[tenant.class].short).await
+        };
+        try_join_all(self.tenants.iter().filter(|tenant| is_due(tenant.past)).map(live_through)).await.map(drop)
+    }
+
+    /// Waits for the reconcile that follows each past, and notes the UIDs.
+    async fn until_managed(&mut self) -> Result<()> {
+        let snapshot = eventually("each object is managed", async || {
+            let snapshot = self.snapshot().await?;
+            for (tenant, index, kind) in self.all_objects() {
+                let name = self.world.name(&tenant.short);
+                let metadata = &snapshot.object(&name, index)["metadata"];
+                let mut inventory = snapshot.status(&name)["inventory"].as_array().into_iter().flatten();
+                let mut entries = metadata["managedFields"].as_array().into_iter().flatten();
+
+                let is_recorded = inventory.any(|entry| entry["uid"] == metadata["uid"]);
+                let is_marked =
+                    metadata["labels"][MANAGED_LABEL] == "true" && metadata["annotations"]["cloud-role"] == "admin";
+                let is_applied =
+                    entries.any(|entry| entry["manager"] == FIELD_MANAGER && entry["operation"] == "Apply");
+                let repairs = self.classes[tenant.class].drift == Drift::Repair;
+                ensure!(
+                    is_recorded && is_marked && (is_applied || !repairs),
+                    "{} in {name}: {}",
+                    kind.name(),
+                    snapshot.status(&name)
+                );
+            }
+            Ok(snapshot)
+        })
+        .await?;
+
+        for tenant in &mut self.tenants {
+            let name = self.world.name(&tenant.short);
+            tenant.uids =
+                (0..self.kinds.len()).map(|index| snapshot.object(&name, index)["metadata"]["uid"].clone()).collect();
         }
-
-        self.kubectl_apply(short, &old_manifests(), &["--server-side"]).await?;
-        self.edit_by_hand(short, |object| object["metadata"]["annotations"]["example.com/cloud-role"] = json!("other"))
-            .await?;
-        except(None).await?;
         Ok(())
     }
 
-    async fn edit_by_hand(&self, short: &str, change: fn(&mut Value)) -> Result<()> {
-        for kind in KINDS {
-            let before = self.get(short, kind).await?;
-            let mut after = before.clone();
-            change(&mut after);
-            let patch = Patch::Merge(merge_patch(&before, &after).context("no change")?);
-            let params = PatchParams { field_manager: Some("kubectl-edit".into()), ..PatchParams::default() };
-            self.api(short, kind).patch(NAME, &params, &patch).await?;
+    fn objects<'s>(&'s self, tenant: &'s Tenant) -> Objects<'s> {
+        Objects { world: &self.world, kubeconfig: &self.kubeconfig, kinds: self.kinds, short: &tenant.short }
+    }
+
+    fn all_objects(&self) -> impl Iterator<Item = (&Tenant, usize, &Kind)> {
+        self.tenants
+            .iter()
+            .flat_map(|tenant| self.kinds.iter().enumerate().map(move |(index, kind)| (tenant, index, kind)))
+    }
+}
+
+/// The change of the team that another tool has deployed together with the item.
+fn deployed_change(kind: &Kind, past: Past) -> Option<Made> {
+    let change = kind.team[0].clone();
+    let elements = added_elements(&change, &kind.manifest(&kind.item));
+    past.is_adopted().then_some(Made { change, manager: "the earlier tool", edits: 0, elements })
+}
+
+fn added_elements(change: &Change, object: &Value) -> Vec<String> {
+    let wholes = change.sets.keys().flat_map(|path| wholes_around(path));
+    wholes.filter(|whole| is_element(whole) && get(object, whole).is_null()).map(str::to_owned).collect()
+}
+
+/// What classes and teams do.
+impl Fleet<'_> {
+    async fn edit_classes(&mut self, dice: &mut Rng) -> Result<()> {
+        for class in &mut self.classes {
+            for (kind, versions) in self.kinds.iter().zip(&mut class.versions) {
+                let mut item = versions[self.edits].clone();
+                for edit in kind.edits.iter().filter(|_| dice.u8(..5) < 2) {
+                    fields::edit(&mut item, edit);
+                }
+                versions.push(if class.undoes && self.edits == 1 { kind.item.clone() } else { item });
+            }
+        }
+        self.edits += 1;
+        self.store_classes().await
+    }
+
+    async fn store_classes(&mut self) -> Result<()> {
+        for class in &mut self.classes {
+            let items =
+                self.kinds.iter().zip(&class.versions).map(|(kind, versions)| kind.manifest(&versions[self.edits]));
+            let spec = json!({ "adoption": "Adopt", "drift": class.drift, "resources": Vec::from_iter(items) });
+            class.generation = self.world.class(&class.short, spec).await?.metadata.generation;
         }
         Ok(())
+    }
+
+    /// Makes up to two changes in each object.
+    async fn let_teams_work(&mut self, dice: &mut Rng) -> Result<()> {
+        let work = async |(tenant, mut dice): (&Tenant, Rng)| {
+            let mut made = Vec::new();
+            for (kind, earlier) in self.kinds.iter().zip(&tenant.team) {
+                made.push(self.change_object(tenant, kind, earlier, &mut dice).await?);
+            }
+            Ok::<_, anyhow::Error>(made)
+        };
+        let made = try_join_all(self.tenants.iter().map(|tenant| (tenant, dice.fork())).map(work)).await?;
+
+        for (tenant, made) in self.tenants.iter_mut().zip(made) {
+            for (all, new) in tenant.team.iter_mut().zip(made) {
+                all.extend(new);
+            }
+        }
+        Ok(())
+    }
+
+    async fn change_object(&self, tenant: &Tenant, kind: &Kind, earlier: &[Made], dice: &mut Rng) -> Result<Vec<Made>> {
+        let api = self.objects(tenant).api(kind);
+        let mut made: Vec<Made> = Vec::new();
+        for _ in 0..dice.usize(..=2) {
+            let change = &kind.team[dice.usize(..kind.team.len())];
+            let applier = APPLIERS[self.edits][dice.usize(..2)];
+            // An apply cannot remove the fields of others, and a second one would remove those of the first.
+            let can_apply = !change.scales
+                && !change.sets.values().any(Value::is_null)
+                && made.iter().all(|made| made.manager != applier);
+            let manager = if dice.bool() && can_apply { applier } else { "kubectl-edit" };
+
+            let mut earlier_paths = earlier.iter().chain(&made).flat_map(|made| made.change.sets.keys());
+            let object = json!(api.get(NAME).await?);
+            let is_repeated = earlier_paths.any(|earlier| change.sets.keys().any(|path| overlap(path, earlier)));
+            if is_repeated || change.sets.iter().any(|(path, value)| get(&object, path) == value) {
+                continue;
+            }
+
+            match send(&api, kind, change, manager, &object).await {
+                Ok(_) => {
+                    let elements = added_elements(change, &object);
+                    made.push(Made { change: change.clone(), manager, edits: self.edits, elements });
+                }
+                // For example, the class has dropped the container.
+                Err(kube::Error::Api(status)) if status.code == 422 => {}
+                Err(error) => return Err(error).with_context(|| format!("{change:?} in {}", tenant.short)),
+            }
+        }
+        Ok(made)
+    }
+}
+
+async fn send(
+    api: &Api<DynamicObject>,
+    kind: &Kind,
+    change: &Change,
+    manager: &str,
+    object: &Value,
+) -> kube::Result<DynamicObject> {
+    if manager != "kubectl-edit" {
+        let manifest = kind.manifest_of_team(&change.sets);
+        return api.patch(NAME, &PatchParams::apply(manager).force(), &Patch::Apply(manifest)).await;
+    }
+
+    let mut changed = object.clone();
+    fields::set(&mut changed, &change.sets);
+    let patch = Patch::Merge(merge_patch(object, &changed));
+    let params = PatchParams { field_manager: Some(manager.into()), ..PatchParams::default() };
+    if change.scales {
+        api.patch_subresource("scale", NAME, &params, &patch).await
+    } else {
+        api.patch(NAME, &params, &patch).await
     }
 }
 
 /// The law.
-impl Fleet {
-    /// Waits for the reconcile that follows each past.
-    async fn until_reconciled(&self) -> Result<()> {
-        for (short, kind) in all_objects() {
-            let is_applied = async || {
-                let object = self.get(short, kind).await?;
-                let entries = object["metadata"]["managedFields"].as_array().context("no managers")?;
-                ensure!(entries.iter().any(|entry| entry["manager"] == FIELD_MANAGER && entry["operation"] == "Apply"));
-                ensure!(object["metadata"]["annotations"]["example.com/cloud-role"] == "admin");
-                ensure!(object["metadata"]["labels"][MANAGED_LABEL] == "true");
-                Ok(())
-            };
-            eventually(format!("{kind:?} is applied in {short}"), is_applied).await?;
-        }
-        self.compare_with("untouched").await
-    }
-
-    async fn edit_and_compare(&self, edits: usize) -> Result<()> {
-        let class = self.set_class(edits).await?;
-        for short in ADOPTED.into_iter().chain(CREATED) {
-            follows(&self.world, short, &class).await?;
+impl Fleet<'_> {
+    async fn check(&self) -> Result<()> {
+        for class in &self.classes {
+            let new = self.new_namespace(class);
+            if self.world.namespaces().get_opt(&self.world.name(&new)).await?.is_none() {
+                self.world.namespace(&new).of_class(&class.short).create().await?;
+            }
         }
 
-        let new = format!("new-{edits}");
-        self.create_namespace(&new).await?;
-        self.compare_with(&new).await
-    }
-
-    async fn compare_with(&self, reference: &str) -> Result<()> {
-        let mut differences = Vec::new();
-        for (short, kind) in all_objects() {
-            let expected = comparable(&self.get(reference, kind).await?);
-            let found = comparable(&self.get(short, kind).await?);
-            differences.extend(merge_patch(&expected, &found).map(|found| format!("{short}, {}: {found}", kind[1])));
-        }
-        ensure!(differences.is_empty(), "these differ from {reference}:\n{}", differences.join("\n"));
+        // A loss is final, so it ends the wait.
+        let losses = eventually("Arrived", async || {
+            let snapshot = self.snapshot().await?;
+            let losses = self.losses(&snapshot);
+            if losses.is_empty() {
+                self.ensure_arrived(&snapshot)?;
+            }
+            Ok(losses)
+        })
+        .await?;
+        ensure!(losses.is_empty(), "Kept is broken after {} edits:\n{}", self.edits, losses.join("\n"));
         Ok(())
     }
-}
 
-impl Fleet {
-    async fn set_class(&self, edits: usize) -> Result<DynamicObject> {
-        self.world.class("shop", json!({ "adoption": "Adopt", "resources": KINDS.map(|kind| item(kind, edits)) })).await
+    fn losses(&self, snapshot: &Snapshot) -> Vec<String> {
+        let mut losses = Vec::new();
+        for (tenant, index, _) in self.all_objects() {
+            let object = snapshot.object(&self.world.name(&tenant.short), index);
+            let mut lost = self.story(tenant, index).lost(object);
+            if object["metadata"]["uid"] != tenant.uids[index] {
+                lost.push("its UID".to_owned());
+            }
+            if !lost.is_empty() {
+                losses.push(self.describe(tenant, index, &lost));
+            }
+        }
+        losses
     }
 
-    /// A new namespace of the class, to whose objects the team has added its own.
-    async fn create_namespace(&self, short: &str) -> Result<()> {
-        self.world.namespace(short).of_class("shop").create().await?;
-        self.world.ready(short, "shop").await?;
-        self.edit_by_hand(short, add_own).await
-    }
+    fn ensure_arrived(&self, snapshot: &Snapshot) -> Result<()> {
+        for class in &self.classes {
+            let status = snapshot.status(&self.world.name(&self.new_namespace(class)));
+            let mut conditions = status["conditions"].as_array().into_iter().flatten();
+            let is_ready = conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True");
+            ensure!(
+                is_ready && status["observedClassGeneration"] == json!(class.generation),
+                "a new namespace: {status}"
+            );
+        }
 
-    fn api(&self, short: &str, [api_version, kind, plural]: [&str; 3]) -> Api<DynamicObject> {
-        objects(&self.world, short, api_version, kind, plural)
-    }
+        let mut missing = Vec::new();
+        let mut reported = 0;
+        for (tenant, index, kind) in self.all_objects() {
+            let class = &self.classes[tenant.class];
+            let name = self.world.name(&tenant.short);
+            ensure!(
+                snapshot.status(&name)["observedClassGeneration"] == json!(class.generation),
+                "{name} lacks the edit"
+            );
 
-    async fn get(&self, short: &str, kind: [&str; 3]) -> Result<Value> {
-        Ok(json!(self.api(short, kind).get(NAME).await?))
-    }
-
-    async fn export(&self, short: &str, kind: [&str; 3]) -> Result<Value> {
-        let mut object = self.get(short, kind).await?;
-        object.as_object_mut().context("an object")?.remove("status");
-        let metadata = object["metadata"].as_object_mut().context("metadata")?;
-        metadata.retain(|field, _| ["name", "labels", "annotations"].contains(&field.as_str()));
-        Ok(object)
-    }
-
-    async fn kubectl_apply(&self, short: &str, manifests: &[Value], flags: &[&str]) -> Result<()> {
-        let file = self.dir.path().join("manifests.yaml");
-        fs::write(&file, documents(manifests))?;
-
-        let mut kubectl = Command::new(assets::find(&assets::KUBECTL)?.join("kubectl"));
-        kubectl.env("KUBECONFIG", &self.kubeconfig).env("KUBECACHEDIR", self.dir.path().join("cache"));
-        kubectl.args(["apply", "--validate=false", "-n", &self.world.name(short), "-f"]).arg(file).args(flags);
-        let output = kubectl.output().await?;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            let story = self.story(tenant, index);
+            let new = snapshot.object(&self.world.name(&self.new_namespace(class)), index);
+            let differences = story.not_arrived(snapshot.object(&name, index), new);
+            if differences.is_empty() {
+                continue;
+            }
+            if story.may_be_reported() && snapshot.names(&name, kind) {
+                reported += 1;
+            } else {
+                missing.push(self.describe(tenant, index, &differences));
+            }
+        }
+        ensure!(missing.is_empty(), "after {} edits:\n{}", self.edits, missing.join("\n"));
+        ensure!(reported * 3 < self.all_objects().count(), "{reported} objects are only reported, which proves little");
         Ok(())
     }
-}
 
-fn all_objects() -> impl Iterator<Item = (&'static str, [&'static str; 3])> {
-    ADOPTED.into_iter().chain(CREATED).flat_map(|short| KINDS.map(|kind| (short, kind)))
-}
-
-/// What a team has applied without the operator: the items, and its own additions.
-fn old_manifests() -> [Value; KINDS.len()] {
-    KINDS.map(|kind| {
-        let mut manifest = item(kind, 0);
-        add_own(&mut manifest);
-        manifest
-    })
-}
-
-fn documents(manifests: &[Value]) -> String {
-    manifests.iter().map(|manifest| format!("---\n{manifest:#}\n")).collect::<Vec<_>>().concat()
-}
-
-fn written_by(manager: &str) -> PostParams {
-    PostParams { field_manager: Some(manager.into()), ..PostParams::default() }
-}
-
-/// The content and the annotations, without those by which tools track an object.
-fn comparable(object: &Value) -> Value {
-    let mut comparable = content(object);
-    for (key, value) in object["metadata"]["annotations"].as_object().into_iter().flatten() {
-        if key.starts_with("example.com/") {
-            comparable["annotations"][key] = value.clone();
+    fn story<'s>(&'s self, tenant: &'s Tenant, index: usize) -> Story<'s> {
+        let class = &self.classes[tenant.class];
+        Story {
+            kind: &self.kinds[index],
+            drift: class.drift,
+            versions: &class.versions[index],
+            team: &tenant.team[index],
+            has_lost_our_entry: matches!(tenant.past, Past::Restored | Past::LostManagers),
         }
     }
-    comparable
+
+    fn describe(&self, tenant: &Tenant, index: usize, paths: &[String]) -> String {
+        let story = self.story(tenant, index);
+        let edit = |edit: &[Fields]| merge_patch(&json!(edit[0]), &json!(edit[1]));
+        let made = |made: &Made| json!([made.edits, made.manager, made.change.sets]);
+        format!(
+            "{} in {}: {}\n    edits: {}\n    team:  {}",
+            story.kind.name(),
+            tenant.short,
+            paths.join(", "),
+            json!(story.versions.windows(2).map(edit).collect::<Vec<_>>()),
+            story.team.iter().map(made).collect::<Value>(),
+        )
+    }
+
+    fn new_namespace(&self, class: &Class) -> String {
+        format!("{}-new-{}", class.short, self.edits)
+    }
+
+    /// Reads the bindings first, so that the objects are at least as new.
+    async fn snapshot(&self) -> Result<Snapshot> {
+        let client = self.world.client();
+        let mut snapshot = Snapshot::default();
+        for binding in Api::<NamespaceClassBinding>::all(client.clone()).list(&ListParams::default()).await? {
+            snapshot.statuses.insert(binding.name_any(), json!(binding.status));
+        }
+
+        let left_behind = ListParams::default().fields("reason=FieldLeftBehind");
+        for event in Api::<Event>::all(client.clone()).list(&left_behind).await? {
+            let namespace = event.regarding.and_then(|namespace| namespace.name).unwrap_or_default();
+            snapshot.notes.push((namespace, event.note.unwrap_or_default()));
+        }
+
+        let named = ListParams::default().fields(&format!("metadata.name={NAME}"));
+        for (index, kind) in self.kinds.iter().enumerate() {
+            for object in Api::<DynamicObject>::all_with(client.clone(), &kind.resource()).list(&named).await? {
+                snapshot.objects.insert((object.namespace().unwrap_or_default(), index), json!(object));
+            }
+        }
+        Ok(snapshot)
+    }
+}
+
+/// What users can see, by namespace.
+#[derive(Default)]
+struct Snapshot {
+    statuses: BTreeMap<String, Value>,
+    notes: Vec<(String, String)>,
+    objects: BTreeMap<(String, usize), Value>,
+}
+
+impl Snapshot {
+    fn status(&self, namespace: &str) -> &Value {
+        self.statuses.get(namespace).unwrap_or(&Value::Null)
+    }
+
+    fn object(&self, namespace: &str, index: usize) -> &Value {
+        self.objects.get(&(namespace.to_owned(), index)).unwrap_or(&Value::Null)
+    }
+
+    /// Whether the binding or an event names the object.
+    fn names(&self, namespace: &str, kind: &Kind) -> bool {
+        let object = format!("{} {NAME}", kind.name());
+        let mut failures = self.status(namespace)["failures"]["items"].as_array().into_iter().flatten();
+        failures.any(|failure| failure["name"] == object)
+            || self.notes.iter().any(|(about, note)| about == namespace && note.starts_with(&object))
+    }
 }

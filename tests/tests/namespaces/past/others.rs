@@ -9,13 +9,16 @@ use kube::{
 use nsclass_testkit::{eventually, until_rule_denies};
 use serde_json::{Value, json};
 
-use super::objects::{KINDS, NAME, item};
+use super::{
+    model::NAME,
+    workload::{DEPLOYMENT, deployment},
+};
 use crate::{
     helpers::classes::{Stage, config_map, follows, for_objects, maps, objects, says},
     namespaces::plan::planned,
 };
 
-const DEPLOYMENT: [&str; 3] = KINDS[4];
+pub(super) const CONFIG_MAP: [&str; 3] = ["v1", "ConfigMap", "configmaps"];
 
 /// The class `std`, which has adopted the object of its one item in the namespace `pay`.
 async fn adopted(
@@ -47,7 +50,7 @@ async fn data(world: &Stage) -> Result<Value> {
     Ok(json!(maps(world, "pay").get(NAME).await?.data))
 }
 
-async fn until_warned(world: &Stage, words: &str) -> Result<()> {
+pub(super) async fn until_warned(world: &Stage, words: &str) -> Result<()> {
     let events: Api<Event> = Api::namespaced(world.client(), "default");
     let of_namespace =
         ListParams::default().fields(&format!("regarding.name={},reason=FieldLeftBehind", world.name("pay")));
@@ -59,7 +62,7 @@ async fn until_warned(world: &Stage, words: &str) -> Result<()> {
 #[tokio::test]
 async fn c148_a_field_that_another_manager_applies_stays_and_the_plan_an_event_and_the_log_say_so() -> Result<()> {
     let before = config_map(NAME, &json!({ "old": "1", "wanted": "1" }));
-    let (world, api) = adopted("c148-kept", KINDS[0], &before).await?;
+    let (world, api) = adopted("c148-kept", CONFIG_MAP, &before).await?;
     let wanted = Patch::Apply(config_map(NAME, &json!({ "wanted": "1" })));
     api.patch(NAME, &PatchParams::apply("terraform"), &wanted).await?;
 
@@ -78,7 +81,8 @@ async fn c148_a_field_that_another_manager_applies_stays_and_the_plan_an_event_a
 
 #[tokio::test]
 async fn c148_an_edit_goes_on_if_admission_refuses_the_old_content() -> Result<()> {
-    let (world, api) = adopted("c148-denied", KINDS[0], &config_map(NAME, &json!({ "old": "1", "v": "bad" }))).await?;
+    let (world, api) =
+        adopted("c148-denied", CONFIG_MAP, &config_map(NAME, &json!({ "old": "1", "v": "bad" }))).await?;
     let policy = format!(
         "apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -107,7 +111,7 @@ spec: {{ policyName: {name}, validationActions: [Deny] }}",
 
 #[tokio::test]
 async fn c148_an_adoption_removes_nothing_also_if_an_earlier_class_has_set_it() -> Result<()> {
-    let (world, _) = adopted("c148-again", KINDS[0], &config_map(NAME, &json!({ "old": "1", "k": "1" }))).await?;
+    let (world, _) = adopted("c148-again", CONFIG_MAP, &config_map(NAME, &json!({ "old": "1", "k": "1" }))).await?;
     world.leave("pay").await?;
     world.unbound("pay").await?;
 
@@ -120,7 +124,7 @@ async fn c148_an_adoption_removes_nothing_also_if_an_earlier_class_has_set_it() 
 
 #[tokio::test]
 async fn c31_c148_only_a_shared_object_is_read_before_an_edit() -> Result<()> {
-    let (world, _) = adopted("c148-cost", KINDS[0], &config_map(NAME, &json!({ "old": "1", "k": "1" }))).await?;
+    let (world, _) = adopted("c148-cost", CONFIG_MAP, &config_map(NAME, &json!({ "old": "1", "k": "1" }))).await?;
     world.namespace("new").of_class("std").create().await?;
     world.ready("new", "std").await?;
     // The watch reports changes in their order, so it has seen the team's key when it has seen the deletion.
@@ -144,12 +148,12 @@ async fn c31_c148_only_a_shared_object_is_read_before_an_edit() -> Result<()> {
 
 #[tokio::test]
 async fn c80_c148_the_plan_passes_an_edit_that_works_and_counts_a_possible_removal() -> Result<()> {
-    let (world, _) = adopted("c148-plan", DEPLOYMENT, &item(DEPLOYMENT, 0)).await?;
+    let (world, _) = adopted("c148-plan", DEPLOYMENT, &deployment(0)).await?;
     let check = async |spec: &Value| {
         Ok::<_, anyhow::Error>(planned(&world, "std", spec, &["--check"]).await?.0["groups"][0].take())
     };
 
-    let mut spec = class(&item(DEPLOYMENT, 1));
+    let mut spec = class(&deployment(1));
     let group = check(&spec).await?;
     ensure!(group["problems"] == json!([]) && group["changes"][0]["possiblyRecreated"].is_null(), "{group}");
 
@@ -172,7 +176,7 @@ async fn c80_c148_the_plan_passes_an_edit_that_works_and_counts_a_possible_remov
         ("replica", json!(1), "InvalidManifest"),
         ("selector", json!({ "matchExpressions": [{ "key": "app", "operator": "Exists" }] }), "ImmutableField"),
     ] {
-        let mut wrong = item(DEPLOYMENT, 1);
+        let mut wrong = deployment(1);
         wrong["spec"][field] = value;
         says(&check(&class(&wrong)).await?["problems"].to_string(), &[problem])?;
     }
@@ -181,20 +185,20 @@ async fn c80_c148_the_plan_passes_an_edit_that_works_and_counts_a_possible_remov
 
 #[tokio::test]
 async fn c148_c149_a_refused_edit_changes_nothing_and_after_its_undo_a_team_still_keeps_its_own() -> Result<()> {
-    let (world, api) = adopted("c148-refused", DEPLOYMENT, &item(DEPLOYMENT, 0)).await?;
+    let (world, api) = adopted("c148-refused", DEPLOYMENT, &deployment(0)).await?;
     let container = json!({ "name": "web", "env": [{ "name": "MINE", "value": "b" }] });
     let own =
         Patch::Strategic(json!({ "spec": { "replicas": 4, "template": { "spec": { "containers": [container] } } } }));
     let before = api.patch(NAME, &PatchParams::default(), &own).await?;
 
-    let mut typo = item(DEPLOYMENT, 0);
+    let mut typo = deployment(0);
     typo["spec"]["template"]["spec"]["containers"][0]["name"] = json!("Web");
     world.class("std", class(&typo)).await?;
     world.not_ready("pay", "InvalidManifest").await?;
     ensure!(api.get(NAME).await?.data["spec"] == before.data["spec"]);
 
-    edit(&world, &item(DEPLOYMENT, 0)).await?;
-    edit(&world, &item(DEPLOYMENT, 2)).await?;
+    edit(&world, &deployment(0)).await?;
+    edit(&world, &deployment(2)).await?;
     let spec = api.get(NAME).await?.data["spec"].take();
     ensure!(spec["replicas"] == 4 && spec["template"]["spec"]["containers"][0]["env"] == container["env"], "{spec}");
     Ok(())
@@ -204,7 +208,7 @@ async fn c148_c149_a_refused_edit_changes_nothing_and_after_its_undo_a_team_stil
 async fn c148_a_new_strategy_removes_the_default_rolling_update_and_not_that_of_a_team() -> Result<()> {
     let world = Stage::open("c148-strategy").await?;
     let set = |strategy: Value| {
-        let mut set = item(DEPLOYMENT, 0);
+        let mut set = deployment(0);
         set["kind"] = json!("StatefulSet");
         // With an account, the operator has no other reason to read a workload.
         set["spec"]["template"]["spec"]["serviceAccountName"] = json!("web");
@@ -229,25 +233,32 @@ async fn c148_a_new_strategy_removes_the_default_rolling_update_and_not_that_of_
 }
 
 #[tokio::test]
-async fn c149_the_replacement_is_the_last_resort_of_a_repair() -> Result<()> {
-    let mut slow = item(DEPLOYMENT, 0);
+async fn c149_a_repair_that_stays_invalid_is_reported_until_the_team_undoes_its_change() -> Result<()> {
+    let mut slow = deployment(0);
     slow["spec"]["minReadySeconds"] = json!(100);
-    let (_world, api) = adopted("c149-last", DEPLOYMENT, &slow).await?;
+    let (world, api) = adopted("c149-refused", DEPLOYMENT, &slow).await?;
 
     // The time of the class is not valid beside this deadline.
-    let faster = Patch::Merge(json!({ "spec": { "minReadySeconds": 10, "progressDeadlineSeconds": 50 } }));
-    api.patch(NAME, &PatchParams::default(), &faster).await?;
-    eventually("the time is repaired", async || {
-        let spec = api.get(NAME).await?.data["spec"].take();
-        ensure!(spec["minReadySeconds"] == 100 && spec["progressDeadlineSeconds"] == 600, "{spec}");
-        Ok(())
-    })
-    .await
+    let faster = json!({ "spec": { "replicas": 3, "minReadySeconds": 10, "progressDeadlineSeconds": 50 } });
+    let by_hand = PatchParams { field_manager: Some("kubectl-edit".into()), ..PatchParams::default() };
+    let changed = api.patch(NAME, &by_hand, &Patch::Merge(faster)).await?;
+
+    let message = world.not_ready("pay", "Drifted").await?;
+    says(&message, &[r#""kubectl-edit" changed .spec.minReadySeconds"#, "must be greater than minReadySeconds"])?;
+    let remedy = "Remedy: undo that change in this one object; until then it gets no repair and no edit.";
+    ensure!(message.ends_with(remedy), "{message}");
+    ensure!(api.get(NAME).await?.data["spec"] == changed.data["spec"]);
+
+    api.patch(NAME, &by_hand, &Patch::Merge(json!({ "spec": { "progressDeadlineSeconds": null } }))).await?;
+    world.ready("pay", "std").await?;
+    let spec = api.get(NAME).await?.data["spec"].take();
+    ensure!(spec["minReadySeconds"] == 100 && spec["replicas"] == 3, "{spec}");
+    Ok(())
 }
 
 #[tokio::test]
 async fn c149_the_repair_of_a_request_removes_only_the_limit_that_came_with_it() -> Result<()> {
-    let mut with_request = item(DEPLOYMENT, 0);
+    let mut with_request = deployment(0);
     with_request["spec"]["template"]["spec"]["containers"][0]["resources"] = json!({ "requests": { "cpu": "2" } });
     let (_world, api) = adopted("c149-request", DEPLOYMENT, &with_request).await?;
 

@@ -194,8 +194,7 @@ impl Server {
         let shared = RefCell::default();
         let ask = async |step: &Step, cause: Cause<'_>| match (step, step.as_patch()) {
             (Step::Apply { object, manifest, precondition, force }, _) => {
-                let may_be_shared = true;
-                let write = Write::new(&object.identity, manifest, precondition, *force, cause, may_be_shared);
+                let write = Write::new(&object.identity, manifest, precondition, *force, cause);
                 self.apply(object, manifest, write, &shared).await
             }
             _ if step.object().is_some_and(|object| self.lacks_namespace_of(object)) => None,

@@ -45,7 +45,7 @@ pub(super) async fn dry_run(
     }
 
     let send = async |(params, patch)| api.patch(&object.name, &PatchParams { dry_run: true, ..params }, &patch).await;
-    let mut answer = send(write.apply()).await;
+    let mut answer = send(write.apply_without_patches()).await;
 
     // A field that the real edit removes can be the cause. Mistakes in the form of a manifest have another code.
     let is_invalid = matches!(&answer, Err(kube::Error::Api(status)) if status.code == 422);

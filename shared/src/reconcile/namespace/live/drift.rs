@@ -1,13 +1,20 @@
 //! Describes changes of objects by other clients (class.md C34, C35).
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
-use crate::reconcile::namespace::{Desired, Held, LiveObject, fields, live::object::MAX_PATHS};
+use crate::{
+    reason::REFUSED_REPAIR,
+    reconcile::namespace::{Desired, Held, LiveObject, fields, live::object::MAX_PATHS},
+    text::first_few,
+};
 
 /// Describes who changed what. `difference` has the fields that are not as desired. The same change always gives the
 /// same text, so that repeated changes do not cause repeated writes of the condition.
 pub(crate) fn phrase(desired: &Desired, live: &LiveObject, difference: Option<&Value>) -> String {
-    let taken = live.taken(&desired.manifest);
+    let mut taken = live.taken(&desired.manifest);
+    taken.extend(difference.map(|fields| live.applying_as_text(fields)).unwrap_or_default());
     if !taken.is_empty() {
         return Held::phrase(&taken, "changed");
     }
@@ -19,6 +26,17 @@ pub(crate) fn phrase(desired: &Desired, live: &LiveObject, difference: Option<&V
         Some(fields) => format!("an unknown client changed {}", fields::paths(fields, MAX_PATHS)),
         None => "fields of the class were removed".into(),
     }
+}
+
+/// The message for a repair that the API server finds invalid. `drift` is from [`phrase`], and `writers` are the managers
+/// that have added fields.
+pub(crate) fn refused_repair(drift: Option<&str>, writers: &[String], refusal: &str) -> String {
+    let drift = drift.unwrap_or("it differs from its item");
+    let writers: BTreeSet<String> = writers.iter().map(|manager| format!("{manager:?}")).collect();
+    if writers.is_empty() {
+        return format!("{drift}; {REFUSED_REPAIR}: {refusal}");
+    }
+    format!("{drift}; {REFUSED_REPAIR} beside the fields of {}: {refusal}", first_few(writers, ", "))
 }
 
 #[cfg(test)]

@@ -14,7 +14,6 @@ mod tree;
 pub use beside::beside;
 pub use difference::{changed_by, merge_patch};
 pub(crate) use step::PathStep;
-pub(crate) use taken::remove;
 pub use taken::taken;
 pub use tree::Tree;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 
 use crate::{
     identity::ObjectIdentity,
@@ -124,6 +124,17 @@ impl LiveObject {
         self.of_others(|theirs, ours| fields::taken(theirs, ours, manifest))
     }
 
+    /// Whether another manager can change a key of this Secret without a change in `managedFields`. An apply of
+    /// `stringData` does that.
+    pub fn can_change_unseen(&self) -> bool {
+        !self.of_others(as_text).is_empty()
+    }
+
+    /// The keys among these fields of a Secret that others apply as `stringData`.
+    pub(crate) fn applying_as_text(&self, fields: &Value) -> Vec<Held> {
+        self.of_others(|theirs, _| as_text(theirs, fields))
+    }
+
     fn of_others(&self, pick: impl Fn(&Value, &Value) -> Option<Value>) -> Vec<Held> {
         if self.others.is_empty() {
             return Vec::new();
@@ -145,4 +156,11 @@ impl LiveObject {
             format!("owner: {}; field managers: {managers}", self.owners.join(", "))
         }
     }
+}
+
+/// The keys of `data` in `fields` that `theirs` has in `stringData`.
+fn as_text(theirs: &Value, fields: &Value) -> Option<Value> {
+    let mut keys: Map<String, Value> = theirs["f:stringData"].as_object()?.clone();
+    keys.retain(|key, _| key != "." && fields["f:data"].get(key).is_some());
+    (!keys.is_empty()).then(|| json!({ "f:data": keys }))
 }

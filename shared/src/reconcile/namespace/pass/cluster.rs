@@ -5,7 +5,7 @@
 
 use super::{Pass, Stop};
 use crate::{
-    api::{NamespaceClassBinding, Revision},
+    api::{Drift, NamespaceClassBinding, Revision},
     reconcile::namespace::{Desired, Intent, Outcome, Progress, Refusal, Situation, Step},
 };
 
@@ -50,6 +50,8 @@ pub struct Cause<'a> {
     pub revision: Option<Revision>,
     /// What the step is meant to achieve.
     pub purpose: Purpose<'a>,
+    /// The setting of the object, if the step writes its manifest.
+    pub drift: Option<Drift>,
 }
 
 /// What a step is meant to achieve.
@@ -68,15 +70,15 @@ pub enum Purpose<'a> {
 }
 
 impl<'a> Cause<'a> {
-    fn new(progress: &'a Progress, purpose: Purpose<'a>) -> Self {
+    fn new(progress: &'a Progress, purpose: Purpose<'a>, drift: Option<Drift>) -> Self {
         if let Intent::Converge(goal) = &progress.intent {
-            return Self { class: Some(&goal.class), revision: goal.facts.revision, purpose };
+            return Self { class: Some(&goal.class), revision: goal.facts.revision, purpose, drift };
         }
 
         let binding = progress.binding.as_deref();
         let class = binding.map(|binding| binding.spec.class_name.as_str());
         let revision = binding.and_then(|binding| binding.status.as_ref()?.revision);
-        Self { class, revision, purpose }
+        Self { class, revision, purpose, drift }
     }
 }
 
@@ -123,20 +125,27 @@ impl<C: Cluster> Pass<'_, C> {
 
     /// Like [`Self::send`], for a request that can have another purpose.
     pub(super) async fn send_for(&mut self, purpose: Purpose<'_>, step: Step) -> Result<Outcome, Stop> {
-        match self.send_even_if_outdated(purpose, step).await? {
-            Outcome::Stale => Err(Stop::Outdated),
-            outcome => Ok(outcome),
-        }
+        unless_outdated(self.request(purpose, None, step).await?)
     }
 
-    /// Sends a request, and leaves [`Outcome::Stale`] to the caller. The situation is confirmed first if the request
-    /// takes something away, or if the pass may overwrite an object that was exempt from the class until now.
+    /// Like [`Self::send_for`], for a write of an object that has this setting.
+    pub(super) async fn write(&mut self, purpose: Purpose<'_>, drift: Drift, step: Step) -> Result<Outcome, Stop> {
+        unless_outdated(self.request(purpose, Some(drift), step).await?)
+    }
+
+    /// Sends a request, and leaves [`Outcome::Stale`] to the caller.
     pub(super) async fn send_even_if_outdated(&mut self, purpose: Purpose<'_>, step: Step) -> Result<Outcome, Stop> {
+        self.request(purpose, None, step).await
+    }
+
+    /// The situation is confirmed first if the request takes something away, or if the pass may overwrite an object that
+    /// was exempt from the class until now.
+    async fn request(&mut self, purpose: Purpose<'_>, drift: Option<Drift>, step: Step) -> Result<Outcome, Stop> {
         if step.takes_away() || self.records.ends_exception(self.intent()) {
             self.confirm().await?;
         }
 
-        let cause = Cause::new(self.progress, purpose);
+        let cause = Cause::new(self.progress, purpose, drift);
         Ok(match self.cluster.send_with_cause(&step, cause).await {
             // `Cluster::send` does not retry the request any further, so the request counts as refused.
             Outcome::Busy { refusal, .. } => Outcome::Refused(refusal),
@@ -155,5 +164,12 @@ impl<C: Cluster> Pass<'_, C> {
             Confirmation::Changed(live) => Err(Stop::PlanAgain(live)),
             Confirmation::Unknown => Err(Stop::Outdated),
         }
+    }
+}
+
+fn unless_outdated(outcome: Outcome) -> Result<Outcome, Stop> {
+    match outcome {
+        Outcome::Stale => Err(Stop::Outdated),
+        outcome => Ok(outcome),
     }
 }

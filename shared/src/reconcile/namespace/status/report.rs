@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use crate::{
     api::Assessment,
     identity::ObjectIdentity,
-    reason::Reason,
+    reason::{REFUSED_REPAIR, Reason, UNDO_IN_THE_OBJECT},
     text::{few, with_remedy},
 };
 
@@ -37,6 +37,9 @@ impl Failure {
 
     /// What to do about it.
     pub fn remedy(&self) -> &'static str {
+        if self.reason == Reason::Drifted && self.message.contains(REFUSED_REPAIR) {
+            return UNDO_IN_THE_OBJECT;
+        }
         self.object.as_ref().map_or(self.reason.remedy(), |object| self.reason.remedy_for(&object.group_kind()))
     }
 

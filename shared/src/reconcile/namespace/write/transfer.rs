@@ -1,15 +1,18 @@
-//! Makes an apply remove fields that other managers hold too (class.md C148).
+//! Makes an apply remove or change the fields that are the class's, and keep those of others (class.md C34, C148).
 //!
 //! An apply removes a field only if our entry of `managedFields` has it, and no other entry does. After an adoption or
 //! a restore, another entry *shares* nearly all our fields. A *transfer* is a patch before the apply that changes only
 //! `managedFields`, so that the fields which must go are ours alone. The content then changes with the apply, or not at
 //! all. The rest of each entry stays, because an apply that drops a map also removes the keys that no entry has.
+//!
+//! A transfer can also go the other way, and give up a field that the apply would take from a team.
 
 mod displaced;
 mod dropped;
 mod entries;
 mod parts;
 mod strategy;
+mod theirs;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,21 +39,56 @@ pub struct Transfer {
     moved: Vec<HeldField>,
     /// The dropped fields that other managers keep.
     kept: Vec<HeldField>,
+    /// The fields of the manifest that are left out, and in which other managers have another value.
+    left_out: Vec<HeldField>,
+    /// Whether the apply would destroy something of others without the patch.
+    protects: bool,
+    /// Whether an apply that does not force has no conflict after the patch.
+    ends_all_conflicts: bool,
 }
 
 impl Transfer {
     /// The transfer before an edit, for the fields that `manifest` no longer has. `live` is the whole object.
     pub fn for_edit(live: &Value, manifest: &Value) -> Self {
-        let Some(mut entries) = Entries::of(live) else { return Self::default() };
+        Entries::of(live).map_or_else(Self::default, |entries| Self::of_dropped_fields(entries, live, manifest))
+    }
+
+    /// The transfer before an edit that does not force. Values that were taken over unchanged become ours alone. If the
+    /// class `ignores` drift, `manifest` loses what others have set.
+    pub(super) fn for_edit_beside_others(
+        live: &Value,
+        manifest: &mut Value,
+        ignores: bool,
+        after_conflict: bool,
+    ) -> Self {
+        let Some(mut entries) = Entries::even_without_ours(live) else { return Self::default() };
+        let fields_of_others = theirs::divide(&mut entries, live, manifest, after_conflict);
+        let mut transfer = Self::of_dropped_fields(entries, live, manifest);
+        transfer.ends_all_conflicts = ignores || fields_of_others.iter().all(|theirs| !theirs.differs);
+
+        if ignores {
+            for theirs::Theirs { field, differs } in fields_of_others {
+                theirs::leave_out(manifest, &field.path);
+                if differs {
+                    transfer.left_out.push(field);
+                }
+            }
+        }
+        transfer
+    }
+
+    fn of_dropped_fields(mut entries: Entries<'_>, live: &Value, manifest: &Value) -> Self {
         let dropped::Dropped { mut moved, mut kept } = dropped::take(&mut entries, manifest);
-        strategy::take_defaults(&mut entries, live, manifest);
+        if entries.ours.at(&[]).is_some() {
+            strategy::take_defaults(&mut entries, live, manifest);
+        }
 
         if marks::is_made_exact(manifest) {
             // The replacement after the apply removes all other content.
             moved.retain(HeldField::is_metadata);
             kept.retain(HeldField::is_metadata);
         }
-        Self { patch: patch(live, entries), moved, kept }
+        Self { protects: entries.protects, patch: patch(live, entries), moved, kept, ..Self::default() }
     }
 
     /// The transfer after the API server has refused a repair, for what others have put in the place of our fields.
@@ -74,26 +112,43 @@ impl Transfer {
         !self.moved.is_empty()
     }
 
+    pub(super) fn ends_all_conflicts(&self) -> bool {
+        self.ends_all_conflicts && self.patch.is_some()
+    }
+
+    /// Whether the apply must not be sent without the patch.
+    pub(super) fn protects(&self) -> bool {
+        self.protects
+    }
+
     /// Takes note that the API server has refused the patch, so that other managers keep all that they hold.
     pub fn give_up(&mut self) {
         self.patch = None;
         self.kept.append(&mut self.moved);
     }
 
-    /// Names the dropped fields that stay, with their managers. `None` if all go.
+    /// Names the dropped fields that stay and the values that do not arrive, with their managers. `None` if the whole
+    /// edit takes effect.
     pub fn warning(&self) -> Option<String> {
-        if self.kept.is_empty() {
-            return None;
-        }
-
-        let mut by_manager = BTreeMap::<&str, BTreeSet<String>>::new();
-        for field in &self.kept {
-            by_manager.entry(&field.manager).or_default().insert(field.readable());
-        }
-        let held =
-            by_manager.iter().map(|(manager, paths)| format!("{manager:?} holds {}", few(paths, MAX_FIELDS, ", ")));
-        Some(format!("what the class no longer sets stays, because {}", first_few(held, "; ")))
+        let kept = holders(&self.kept).map(|holders| format!("what the class no longer sets stays, because {holders}"));
+        let left_out =
+            holders(&self.left_out).map(|holders| format!("a value of the class is not set, because {holders}"));
+        kept.into_iter().chain(left_out).reduce(|first, second| format!("{first}; {second}"))
     }
+}
+
+/// `"helm" holds .data.a, .data.b`, for each manager.
+fn holders(fields: &[HeldField]) -> Option<String> {
+    if fields.is_empty() {
+        return None;
+    }
+
+    let mut by_manager = BTreeMap::<&str, BTreeSet<String>>::new();
+    for field in fields {
+        by_manager.entry(&field.manager).or_default().insert(field.readable());
+    }
+    let held = by_manager.iter().map(|(manager, paths)| format!("{manager:?} holds {}", few(paths, MAX_FIELDS, ", ")));
+    Some(first_few(held, "; "))
 }
 
 fn patch(live: &Value, entries: Entries) -> Option<Value> {

@@ -22,28 +22,3 @@ pub fn taken(theirs: &Value, ours: &Value, manifest: &Value) -> Option<Value> {
     }
     (!found.is_empty()).then_some(Value::Object(found))
 }
-
-/// Removes these fields from a manifest.
-pub(crate) fn remove(manifest: &mut Value, fields: &Value) {
-    for (key, child) in fields.as_object().into_iter().flatten() {
-        let is_end = child.as_object().is_none_or(|child| child.keys().all(|key| key == "."));
-        let step = PathStep::parse(key);
-        match (step.position(manifest), step, &mut *manifest) {
-            (_, PathStep::Field(name), Value::Object(map)) if is_end => drop(map.remove(name)),
-            (_, PathStep::Field(name), Value::Object(map)) => {
-                if let Some(value) = map.get_mut(name) {
-                    remove(value, child);
-                }
-            }
-            (Some(at), _, Value::Array(list)) if is_end => drop(list.remove(at)),
-            // A list item cannot be applied without its keys.
-            (Some(at), PathStep::Keys(keys), Value::Array(list)) => {
-                remove(&mut list[at], child);
-                if let Some(item) = list[at].as_object_mut() {
-                    item.extend(keys);
-                }
-            }
-            _ => {}
-        }
-    }
-}

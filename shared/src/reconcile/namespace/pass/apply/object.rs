@@ -8,7 +8,7 @@
 
 mod role_binding;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::{
     api::{Adoption, Drift, Immutable},
@@ -18,7 +18,7 @@ use crate::{
     reconcile::namespace::{
         Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Purpose, Refusal, Step,
         access::condition::Holders,
-        live::{drift, fields, role_binding::is_role_binding, stateful_set},
+        live::{drift, role_binding::is_role_binding, stateful_set},
         pass::{Pass, Stop, binding},
         record::{
             exceptions::{names_object, released},
@@ -119,6 +119,8 @@ struct Applier<'p, 'a, C> {
     /// The object is a guardrail or grant with owner references. These are removed, because they could make the garbage
     /// collector delete the object.
     has_owners: bool,
+    /// The managers that had added content when the object was compared.
+    other_writers: Vec<String>,
     findings: Findings,
 }
 
@@ -162,6 +164,7 @@ pub(super) async fn apply(
         is_suspect: was_exception || suspect.is_some_and(|suspect| suspect.seen),
         is_usurped: was_exception && desired.owns_its_name(),
         has_owners: false,
+        other_writers: Vec::new(),
         findings: Findings::default(),
     };
 
@@ -322,40 +325,18 @@ impl<C: Cluster> Applier<'_, '_, C> {
                 self.replace(uid, fields).await
             }
             Outcome::Applied { uid, fields, .. } => Ok(Applied::Written { uid, fields }),
-            // The fields that others added must go in two more cases: they make a repair invalid even without what is in
-            // the place of our fields (class.md C149), or admission has changed our fields of an exact object.
-            Outcome::Refused(Refusal { reason, .. })
-                if (reason == Reason::InvalidManifest && self.findings.was_compared)
-                    || (reason == Reason::AdmissionChanged && must_be_exact) =>
-            {
+            // Admission may have changed our fields because of what others added.
+            Outcome::Refused(Refusal { reason: Reason::AdmissionChanged, .. }) if must_be_exact => {
                 self.replace(uid, self.recorded_fields()).await
             }
-            Outcome::Refused(refusal) if refusal.reason == Reason::ApplyConflict && self.ignores() => {
-                self.update_the_rest(uid, refusal).await
+            // The repair is not valid beside what others have set. Only an exact object loses that (class.md C149).
+            Outcome::Refused(Refusal { reason: Reason::InvalidManifest, message }) if self.findings.was_compared => {
+                if must_be_exact {
+                    return self.replace(uid, self.recorded_fields()).await;
+                }
+                let drift = self.findings.drift.as_deref();
+                Err(fail(Reason::Drifted, drift::refused_repair(drift, &self.other_writers, &message)))
             }
-            other => Err(self.after_failed_write(other).await),
-        }
-    }
-
-    /// Sets only those of our fields that others have not changed.
-    async fn update_the_rest(&mut self, uid: String, conflict: Refusal) -> Result<Applied, Break> {
-        let taken = self.read().await?.taken(&self.desired.manifest);
-        if taken.is_empty() {
-            return Err(self.after_failed_write(Outcome::Refused(conflict)).await);
-        }
-
-        let mut rest = Value::clone(&self.desired.manifest);
-        for held in &taken {
-            fields::remove(&mut rest, &held.fields.read());
-        }
-        let step = Step::Apply {
-            object: self.desired.reference(),
-            manifest: rest.into(),
-            precondition: Precondition::Uid(uid),
-            force: false,
-        };
-        match self.write(step).await? {
-            Outcome::Applied { uid, fields, .. } => Ok(Applied::Written { uid, fields }),
             other => Err(self.after_failed_write(other).await),
         }
     }
@@ -474,6 +455,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
     async fn undo_difference(&mut self, Inspected { live, difference }: Inspected) -> Result<Applied, Break> {
         let is_replaced = Some(&*live.uid) != self.recorded.uid();
         self.has_owners = self.force && self.has_unwanted_owners(&live);
+        self.other_writers = live.beside().into_iter().map(|held| held.manager).collect();
         if is_replaced {
             let has_same_content = matches!(difference, Ok(None));
             return self.repair_replaced(live, has_same_content).await;
@@ -563,7 +545,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
             None if self.is_taking_over => Purpose::Adopt,
             None => Purpose::Converge,
         };
-        self.pass.send_for(purpose, step).await
+        self.pass.write(purpose, self.desired.settings.drift, step).await
     }
 
     fn apply_step(&self, precondition: Precondition) -> Step {

@@ -50,6 +50,7 @@ fn hold_string_data(entries: &mut Entries<'_>) {
             let path = below(&data, key);
             if entries.ours.at(&path).is_none() {
                 entry.set(&path, Some(json!({})));
+                entries.protects = true;
             }
         }
     }
@@ -57,7 +58,7 @@ fn hold_string_data(entries: &mut Entries<'_>) {
 
 struct Walk<'e, 'a> {
     entries: &'e mut Entries<'a>,
-    /// Whether the class has `drift: Repair`. Otherwise what others have set in a probe is theirs (class.md C34).
+    /// Whether the class has `drift: Repair`. Otherwise what others have set is theirs (class.md C34).
     repairs: bool,
     dropped: Dropped,
 }
@@ -103,6 +104,10 @@ impl Walk<'_, '_> {
 
     /// Returns whether the field stays. It does so whole if one manager keeps a part of it.
     fn drop_whole(&mut self, path: &[String], ours: &Value) -> bool {
+        if !self.repairs && is_element(path) && !self.holds_a_value(path, ours) && self.give_away(path, ours) {
+            return true;
+        }
+
         let spares_additions = !self.repairs && !is_element(path);
         let keepers: Vec<HeldField> = self
             .entries
@@ -128,6 +133,33 @@ impl Walk<'_, '_> {
         false
     }
 
+    /// Whether we hold more than the keys of elements, and than maps whose content others have set.
+    fn holds_a_value(&self, path: &[String], ours: &Value) -> bool {
+        let keys = match path.last().map(|key| PathStep::parse(key)) {
+            Some(PathStep::Keys(keys)) => keys,
+            _ => Map::new(),
+        };
+        let is_key = |field: &str| field.strip_prefix("f:").is_some_and(|name| keys.contains_key(name));
+
+        children(ours).filter(|(field, _)| !is_key(field)).any(|(field, child)| {
+            let path = below(path, field);
+            if children(child).next().is_some() {
+                self.holds_a_value(&path, child)
+            } else {
+                !self.entries.is_container(&path)
+            }
+        })
+    }
+
+    /// Gives our part of an element to another manager that has a part of it. Returns false if there is none.
+    fn give_away(&mut self, path: &[String], ours: &Value) -> bool {
+        let Some(holder) = self.entries.others.iter_mut().find(|entry| entry.at(path).is_some()) else { return false };
+        holder.add(path, ours);
+        self.dropped.kept.push(holder.holding(path));
+        self.entries.protects = true;
+        true
+    }
+
     /// In a custom resource without a schema, our entry holds each map itself. The apply would remove such a map with
     /// the keys of others, unless one of them holds the map itself too.
     fn leave_to_others(&mut self, path: &[String], ours: &Value) {
@@ -138,6 +170,7 @@ impl Walk<'_, '_> {
         let fields = self.entries.ours.at(path).into_iter().flat_map(children);
         let fields: Map<_, _> = fields.map(|(key, child)| (key.clone(), child.clone())).collect();
         self.entries.ours.set(path, (!fields.is_empty()).then_some(Value::Object(fields)));
+        self.entries.protects = true;
     }
 }
 

@@ -56,11 +56,37 @@ impl Entry {
         HeldField { manager: self.manager().to_owned(), path: path.to_vec() }
     }
 
+    /// Gives up a field, if it has that.
+    pub(super) fn remove(&mut self, path: &[String]) {
+        if self.at(path).is_some() {
+            self.set(path, None);
+        }
+    }
+
+    /// Adds to what it has at a path.
+    pub(super) fn add(&mut self, path: &[String], fields: &Value) {
+        let mut all = self.at(path).unwrap_or(fields).clone();
+        add(&mut all, fields);
+        self.set(path, Some(all));
+    }
+
     /// Replaces what it has at a path. With `None`, the parents go too if they have nothing else, because an empty map
     /// would say that the entry holds the parent.
     pub(super) fn set(&mut self, path: &[String], fields: Option<Value>) {
         let all = set(self.0["fieldsV1"].take(), path, fields);
         self.0["fieldsV1"] = all.unwrap_or_else(|| json!({}));
+    }
+}
+
+fn add(into: &mut Value, fields: &Value) {
+    if holds_itself(into) != holds_itself(fields) || into.get(".").is_some() {
+        into["."] = json!({});
+    }
+    for (key, child) in children(fields) {
+        match into.get_mut(key) {
+            Some(existing) => add(existing, child),
+            None => into[key] = child.clone(),
+        }
     }
 }
 
@@ -76,30 +102,44 @@ fn set(parent: Value, path: &[String], fields: Option<Value>) -> Option<Value> {
     (!children.is_empty()).then_some(Value::Object(children))
 }
 
-/// The entries of an object that we have applied.
+/// The entries of an object.
 pub(super) struct Entries<'a> {
     before: &'a [Value],
     /// Where our entry is among them.
-    position: usize,
+    position: Option<usize>,
     pub(super) ours: Entry,
     pub(super) others: Vec<Entry>,
+    /// Whether a change keeps the apply from removing or overwriting what others have set.
+    pub(super) protects: bool,
 }
 
 impl<'a> Entries<'a> {
     /// `None` if we have no entry. An apply then removes nothing.
     pub(super) fn of(live: &'a Value) -> Option<Self> {
+        Self::even_without_ours(live).filter(|entries| entries.ours.is_ours())
+    }
+
+    /// If we have no entry, `ours` is empty, and must stay so.
+    pub(super) fn even_without_ours(live: &'a Value) -> Option<Self> {
         let before = live["metadata"]["managedFields"].as_array()?;
         if !before.iter().all(Value::is_object) {
             return None;
         }
         let mut others: Vec<Entry> = before.iter().cloned().map(Entry).collect();
-        let position = others.iter().position(Entry::is_ours)?;
-        Some(Self { before, position, ours: others.remove(position), others })
+        let position = others.iter().position(Entry::is_ours);
+        let ours = position.map_or(Entry(Value::Null), |position| others.remove(position));
+        Some(Self { before, position, ours, others, protects: false })
     }
 
     /// The other entries that have something at a path.
     pub(super) fn others_at(&self, path: &[String]) -> impl Iterator<Item = (&Entry, &Value)> {
         self.others.iter().filter_map(|entry| Some((entry, entry.at(path)?)))
+    }
+
+    /// Whether an entry has a field below this one. Otherwise it can be a map or list that is held as one value.
+    pub(super) fn is_container(&self, path: &[String]) -> bool {
+        let mut all = self.others.iter().chain([&self.ours]).filter_map(|entry| entry.at(path));
+        all.any(|fields| children(fields).next().is_some())
     }
 
     /// Makes a field ours alone, with all below it.
@@ -115,7 +155,9 @@ impl<'a> Entries<'a> {
     /// The new `managedFields`, or `None` if nothing has changed.
     pub(super) fn into_changed(self) -> Option<Vec<Value>> {
         let mut entries: Vec<Value> = self.others.into_iter().map(|entry| entry.0).collect();
-        entries.insert(self.position, self.ours.0);
+        if let Some(position) = self.position {
+            entries.insert(position, self.ours.0);
+        }
         if entries == self.before {
             return None;
         }

@@ -210,6 +210,68 @@ fn c148_a_probe_of_a_team_stays_when_the_class_stops_tuning_it() {
     assert_eq!(entries_after(&transfer), Some(vec![our_entry, updated(&probe)]));
 }
 
+fn without_repair(content: Value, entries: &[Value], mut manifest: Value, ignores: bool) -> (Transfer, Value) {
+    let transfer = Transfer::for_edit_beside_others(&live(content, entries), &mut manifest, ignores, false);
+    (transfer, manifest)
+}
+
+#[test]
+fn c34_under_ignore_an_element_of_a_team_is_not_applied() {
+    let content = json!({ "env": [{ "name": "A", "value": "1" }, { "name": "MINE", "value": "team" }] });
+    let manifest = json!({ "env": [{ "name": "A", "value": "2" }, { "name": "MINE", "value": "class" }] });
+    let entries = [ours(&["env/A=/.", "env/A=/name", "env/A=/value"]), updated(&["env/MINE=/.", "env/MINE=/value"])];
+
+    let (transfer, body) = without_repair(content, &entries, manifest, true);
+    assert_eq!(body, json!({ "env": [{ "name": "A", "value": "2" }] }));
+    assert_eq!(
+        transfer.warning().unwrap(),
+        r#"a value of the class is not set, because "velero" holds .env[name="MINE"]"#
+    );
+}
+
+#[test]
+fn c34_without_repair_a_dropped_element_stays_if_we_hold_only_its_key() {
+    let key = ["env/A=/.", "env/A=/name"];
+    let theirs = updated(&["env/A=/value"]);
+
+    let (transfer, _) = without_repair(json!({}), &[ours(&key), theirs.clone()], json!({}), false);
+    assert_eq!(entries_after(&transfer).unwrap()[1], updated(&["env/A=/.", "env/A=/name", "env/A=/value"]));
+    assert!(transfer.protects());
+
+    // It goes if we hold a value in it, or if no other manager has anything in it.
+    for entries in [[ours(&[&key[..], &["env/A=/more"]].concat()), theirs], [ours(&key), updated(&["other"])]] {
+        let (transfer, _) = without_repair(json!({}), &entries, json!({}), false);
+        assert_eq!((transfer.patch(), transfer.warning()), (None, None));
+    }
+}
+
+#[test]
+fn c34_a_shared_value_follows_an_edit_unless_its_manager_keeps_its_fields() {
+    let both = ["data/changed", "data/same"];
+    let content = json!({ "data": { "changed": "1", "same": "1" } });
+    let manifest = json!({ "data": { "changed": "2", "same": "1" } });
+
+    let (transfer, body) = without_repair(content.clone(), &[ours(&both), updated(&both)], manifest.clone(), true);
+    assert_eq!(entries_after(&transfer), Some(vec![ours(&both), updated(&["data/same"])]));
+    assert_eq!(body, manifest);
+
+    let entries = [ours(&both), updated(&both), entry("tuner", "Apply", &both)];
+    let (transfer, body) = without_repair(content, &entries, manifest, true);
+    assert_eq!(transfer.patch(), None);
+    assert_eq!(body, json!({ "data": { "same": "1" } }));
+}
+
+#[test]
+fn c34_an_empty_map_is_a_value_of_others_only_after_a_conflict() {
+    let object = live(json!({ "selector": {} }), &[ours(&["name"]), updated(&["selector"])]);
+    let manifest = json!({ "selector": { "app": "web" } });
+    for (after_conflict, expected) in [(false, manifest.clone()), (true, json!({}))] {
+        let mut body = manifest.clone();
+        Transfer::for_edit_beside_others(&object, &mut body, true, after_conflict);
+        assert_eq!(body, expected);
+    }
+}
+
 /// Keys of maps, some of them nested.
 const KEYS: [&str; 6] = ["data/a", "data/b", "spec/x/a", "spec/x/b", "spec/y/z/a", "size"];
 

@@ -1,0 +1,197 @@
+//! What the law expects of one object, from what its class and its team have done.
+
+use anyhow::Result;
+use kube::api::{ApiResource, GroupVersionKind};
+use nsclass_shared::{api::Drift, reconcile::namespace::content::content};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::fields::{self, Fields, get, has, is_element, is_within, overlap, wholes_around};
+
+/// The name of each object.
+pub(super) const NAME: &str = "web";
+
+/// The content of `kinds.yaml`.
+#[derive(Deserialize)]
+pub(super) struct Table {
+    pub(super) kinds: Vec<Kind>,
+    annotations: Kind,
+    pub(super) definitions: Vec<Value>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Kind {
+    #[serde(default)]
+    resource: String,
+    #[serde(default)]
+    is_exact: bool,
+    pub(super) item: Fields,
+    pub(super) edits: Vec<Fields>,
+    pub(super) team: Vec<Change>,
+}
+
+/// What a team does in one request.
+#[derive(Clone, Debug, Deserialize)]
+pub(super) struct Change {
+    pub(super) sets: Fields,
+    pub(super) place: Option<String>,
+    #[serde(default)]
+    can_block: bool,
+    #[serde(default)]
+    pub(super) scales: bool,
+}
+
+impl Table {
+    pub(super) fn read() -> Result<Self> {
+        let text = include_str!("kinds.yaml").replace("WEB/", "POD/containers/name=web/");
+        let mut table: Self = serde_saphyr::from_str(&text.replace("POD/", "spec/template/spec/"))?;
+        for kind in &mut table.kinds {
+            kind.item.extend(table.annotations.item.clone());
+            kind.edits.extend(table.annotations.edits.clone());
+            kind.team.extend(table.annotations.team.clone());
+        }
+        Ok(table)
+    }
+}
+
+impl Kind {
+    pub(super) fn name(&self) -> &str {
+        self.item["kind"].as_str().unwrap_or_default()
+    }
+
+    pub(super) fn resource(&self) -> ApiResource {
+        let api_version = self.item["apiVersion"].as_str().unwrap_or_default();
+        let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
+        ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk(group, version, self.name()), &self.resource)
+    }
+
+    /// A manifest of this kind with these fields.
+    pub(super) fn manifest(&self, fields: &Fields) -> Value {
+        let mut manifest =
+            json!({ "apiVersion": self.item["apiVersion"], "kind": self.name(), "metadata": { "name": NAME } });
+        fields::set(&mut manifest, fields);
+        manifest
+    }
+
+    /// The same as a team would write it, with the team's keys of a Secret as `stringData`.
+    pub(super) fn manifest_of_team(&self, fields: &Fields) -> Value {
+        let as_text = |(path, value): (&String, &Value)| match path.strip_prefix("data/") {
+            Some(key) if self.name() == "Secret" && value == "dGVhbQ==" => (format!("stringData/{key}"), json!("team")),
+            _ => (path.clone(), value.clone()),
+        };
+        self.manifest(&fields.iter().map(as_text).collect())
+    }
+}
+
+/// A change that the API server has accepted.
+#[derive(Debug)]
+pub(super) struct Made {
+    pub(super) change: Change,
+    pub(super) manager: &'static str,
+    /// How many edits the class had had.
+    pub(super) edits: usize,
+    /// The elements of lists that the change has added.
+    pub(super) elements: Vec<String>,
+}
+
+impl Made {
+    fn touches(&self, path: &str) -> bool {
+        self.change.sets.keys().chain(&self.change.place).chain(&self.elements).any(|own| overlap(own, path))
+    }
+}
+
+/// All that has happened to one object.
+pub(super) struct Story<'a> {
+    pub(super) kind: &'a Kind,
+    pub(super) drift: Drift,
+    /// The item after each edit. The last is today's.
+    pub(super) versions: &'a [Fields],
+    pub(super) team: &'a [Made],
+    /// The object was restored, or has lost its `managedFields`.
+    pub(super) has_lost_our_entry: bool,
+}
+
+impl Story<'_> {
+    /// The paths of the team's values that must stay, and that the object lacks.
+    pub(super) fn lost(&self, object: &Value) -> Vec<String> {
+        let mut lost = Vec::new();
+        for made in self.team {
+            for (path, value) in &made.change.sets {
+                if !value.is_null() && get(object, path) != value && !self.is_given_to_class(made, path) {
+                    lost.push(path.clone());
+                }
+            }
+        }
+        lost
+    }
+
+    fn is_given_to_class(&self, made: &Made, path: &str) -> bool {
+        let since = &self.versions[made.edits..];
+        // C34: all content of an exact object.
+        if self.kind.is_exact && self.drift == Drift::Repair && !is_within(path, "metadata") {
+            return true;
+        }
+
+        let is_claimed = match self.drift {
+            // C34: a grant is the exception under each setting.
+            _ if self.kind.name() == "Role" => since.iter().any(|item| item.contains_key(path)),
+            // C34 and C149: a field of the item, or what displaces one.
+            Drift::Repair => since.iter().any(|item| {
+                item.contains_key(path) || made.change.place.as_ref().is_some_and(|place| has(item, place))
+            }),
+            // C148: a value that the item sets too is the class's.
+            Drift::Report => since.iter().any(|item| item.get(path) == made.change.sets.get(path)),
+            Drift::Ignore => false,
+        };
+        is_claimed || wholes_around(path).any(|whole| self.goes_with_all_in_it(whole))
+    }
+
+    /// C148: whether an edit has dropped this element or probe, and it was the class's.
+    fn goes_with_all_in_it(&self, whole: &str) -> bool {
+        let is_teams = |made: &Made| made.elements.iter().any(|element| element == whole);
+        let has_own_value = |item: &Fields| {
+            let is_set_by_team = |path| self.team.iter().any(|made| made.touches(path));
+            item.keys().any(|path| is_within(path, whole) && !is_set_by_team(path))
+        };
+
+        let mut dropping = self.versions.windows(2).filter(|edit| has(&edit[0], whole) && !has(&edit[1], whole));
+        dropping.any(|edit| match self.drift {
+            Drift::Repair => true,
+            _ if self.team.iter().any(is_teams) => false,
+            _ => is_element(whole) && has_own_value(&edit[0]),
+        })
+    }
+
+    /// The paths of the item, now or earlier, at which the object differs from that of a new namespace.
+    pub(super) fn not_arrived(&self, object: &Value, new: &Value) -> Vec<String> {
+        let repairs = self.drift == Drift::Repair;
+        if repairs && self.kind.is_exact && content(object) != content(new) {
+            return vec!["its content".to_owned()];
+        }
+
+        let today = &self.versions[self.versions.len() - 1];
+        let mut paths = Vec::new();
+        for path in self.versions.iter().flat_map(Fields::keys) {
+            let dropped_whole = wholes_around(path).find(|whole| !has(today, whole));
+            paths.push(dropped_whole.unwrap_or(path));
+        }
+        paths.sort_unstable();
+        paths.dedup();
+
+        let is_compared = |path: &&str| match today.get(*path) {
+            Some(value) if repairs && *value != json!({}) => true,
+            // C148 has this limit.
+            None if !repairs && self.has_lost_our_entry => false,
+            _ => !self.team.iter().any(|made| made.touches(path)),
+        };
+        let differing = paths.into_iter().filter(is_compared).filter(|path| get(object, path) != get(new, path));
+        differing.map(|path| format!("{path} is {}", get(object, path))).collect()
+    }
+
+    /// Whether it is enough that the binding or an event names the object. Under `Repair`, that needs a cause: a change
+    /// that is not valid beside the item, or a manager that keeps its fields (C148).
+    pub(super) fn may_be_reported(&self) -> bool {
+        let is_cause = |made: &Made| made.change.can_block || made.change.scales || made.manager.ends_with("-tool");
+        self.drift != Drift::Repair || self.team.iter().any(is_cause)
+    }
+}
