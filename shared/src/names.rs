@@ -159,7 +159,8 @@ pub fn agreed_state_key(instance: &str) -> String {
 
 /// Field manager of managed objects.
 pub const FIELD_MANAGER: &str = "nsclass-controller";
-/// Field managers with which kubectl, Helm, Flux and Argo CD apply manifests. They keep no field that a class drops.
+/// Field managers with which kubectl, Helm, Flux, Argo CD, Terraform, Config Sync, Fleet and Flux Operator apply manifests.
+/// They keep no field that a class drops.
 pub const DEPLOYING_MANAGERS: &[&str] = &[
     "kubectl",
     "kubectl-client-side-apply",
@@ -168,7 +169,13 @@ pub const DEPLOYING_MANAGERS: &[&str] = &[
     "helm-controller",
     "argocd-controller",
     "argocd-application-controller",
+    "Terraform",
+    "configsync.gke.io",
+    "fleetagent",
+    "flux-operator",
 ];
+/// The same for Pulumi, whose managers end in a hash.
+pub(crate) const PULUMI_MANAGER_PREFIX: &str = "pulumi-kubernetes";
 /// Field manager of the status of classes and bindings.
 pub const STATUS_MANAGER: &str = "nsclass-status";
 /// Field manager of the certificates' `Secret`s and of the webhook configuration.

@@ -89,7 +89,7 @@ fn all_errors_are_printed_together_and_no_objects() {
     let (code, objects, errors) = render(directory.path(), &["-f", "class.yaml", "-n", "namespace.yaml"], "");
     assert_eq!((code, objects.as_str()), (1, ""));
     insta::assert_snapshot!(errors, @r#"
-    error: spec.resources[0].data.team (v1/ConfigMap about): ".Namespace.Lables.team" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false" (RenderFailed)
+    error: spec.resources[0].data.team (v1/ConfigMap about): ".Namespace.Lables.team" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for the braces of another tool write {{ "{{" }}, because nsclass.io/template: "false" also turns off these variables (RenderFailed)
     error: spec.resources[1].metadata.ownerReferences (rbac.authorization.k8s.io/v1/ClusterRole "reader-{{ .Namespace.Name }}"): a class cannot set it: the binding owns the objects of a class; remove the field (InvalidManifest)
     "#);
 }

@@ -6,7 +6,8 @@ use kube::{
     core::{ApiResource, Request, Status, request},
 };
 use nsclass_shared::{
-    identity::ObjectIdentity,
+    identity::{Gvk, ObjectIdentity},
+    kinds::Scope,
     reconcile::namespace::{ObjectRef, is_read_whole},
     runtime::{KeepManagedFields, Scoped, ScopedClient, ServedKinds, Unscoped},
 };
@@ -42,7 +43,7 @@ pub async fn read(
     object: &ObjectRef,
 ) -> Result<Scoped<Option<Seen>>, ReadError> {
     let error = |source| ReadError { object: object.identity.clone(), source };
-    let Some(resource) = kinds.resource_in_any_version(&object.gvk()).await.map_err(error)? else {
+    let Some(resource) = resource_of(kinds, object).await.map_err(error)? else {
         return Ok(Scoped::InScope(None));
     };
     match read_live(client, &object.identity, &resource).await {
@@ -51,15 +52,33 @@ pub async fn read(
             Ok(Scoped::InScope(None))
         }
         Err(kube::Error::Api(status)) if status.code == 404 => {
-            // The kind is no longer served, or the 404 comes from a proxy. Discovery tells which.
+            // The kind is no longer served in this scope, or the 404 comes from a proxy. Discovery tells which.
             kinds.forget_group(&object.identity.group);
-            match kinds.resource_in_any_version(&object.gvk()).await.map_err(error)? {
+            match resource_of(kinds, object).await.map_err(error)? {
                 None => Ok(Scoped::InScope(None)),
                 Some(_) => Err(error(kube::Error::Api(status))),
             }
         }
         Err(source) => Err(error(source)),
     }
+}
+
+/// The API resource of an object. `None` if the object cannot exist, because its kind is not served, or has another scope.
+/// A CRD gets another scope only by its deletion, which deletes its objects.
+pub(crate) async fn resource_of(kinds: &ServedKinds, object: &ObjectRef) -> kube::Result<Option<ApiResource>> {
+    let other_scope = if object.identity.namespace.is_some() { Scope::ClusterScoped } else { Scope::Namespaced };
+    let has_other_scope = |resource: &ApiResource| {
+        let served = Gvk { version: resource.version.clone(), ..object.gvk() };
+        kinds.resource(&served).is_some_and(|(_, scope)| scope == other_scope)
+    };
+
+    let resource = kinds.resource_in_any_version(&object.gvk()).await?;
+    if !resource.as_ref().is_some_and(has_other_scope) {
+        return Ok(resource);
+    }
+    // Only the API server can prove that.
+    kinds.forget_group(&object.identity.group);
+    Ok(kinds.resource_in_any_version(&object.gvk()).await?.filter(|resource| !has_other_scope(resource)))
 }
 
 /// The API for writes of the object's kind, in its namespace if it has one.

@@ -142,7 +142,7 @@ fn ask_pace(context: &Context, namespace: &str, class: &str) -> Outcome {
 }
 
 async fn delete(context: &Context, log: WriteLog<'_>, object: &ObjectRef, uid: &str) -> Outcome {
-    let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
+    let resource = match requests::resource_of(&context.kinds, object).await {
         Ok(Some(resource)) => resource,
         Ok(None) => return Outcome::Read(None),
         Err(error) => return api_errors::unknown_kind(&error, Action::Delete),
@@ -186,7 +186,7 @@ fn without_marks(uid: &str) -> Value {
 
 /// Sends a merge patch for an object.
 async fn merge(context: &Context, log: WriteLog<'_>, object: &ObjectRef, patch: Value, action: Action) -> Outcome {
-    let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
+    let resource = match requests::resource_of(&context.kinds, object).await {
         Ok(Some(resource)) => resource,
         Ok(None) => return Outcome::Read(None),
         Err(error) => return api_errors::unknown_kind(&error, action),

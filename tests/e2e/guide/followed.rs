@@ -5,18 +5,20 @@
 use std::{env, ffi::OsString, fs, os::unix::fs::symlink, path::PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use kube::api::{Patch, PatchParams};
 use nsclass_testkit::{
     ControlPlane, GENEROUS, Identity, OPERATOR_NAMESPACE, Operator, Program, ScratchDir, assets, eventually,
     eventually_within,
     install::{STAND_INS, ensure_accepted, ensure_namespace},
     program, says,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::process::Command;
 
 use super::{ROOT, pages};
 use crate::helpers::{
     argo_cd::ensure_argocd_server_impersonates_only,
+    classes::{Stage, follows, objects},
     markdown::{all_blocks, blocks},
 };
 
@@ -87,6 +89,29 @@ async fn the_recipe_for_argo_cd_lets_its_server_impersonate_the_account_of_a_pro
     ensure_namespace(&cp.admin(), "argocd").await?;
     Reader::at(cp).await?.follow("reference/argo-cd.md", "## Turn impersonation on").await?;
     ensure_argocd_server_impersonates_only(cp, "argocd", "argocd-application-controller").await
+}
+
+#[tokio::test]
+async fn c148_after_the_command_for_an_earlier_tool_a_dropped_field_goes_and_its_other_values_stay() -> Result<()> {
+    let world = Stage::open("c148-hold").await?;
+    let account = |annotations: Value| json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": { "name": "deployer", "annotations": annotations } });
+    let edit = async |annotations| {
+        let class = world.class("std", json!({ "adoption": "Adopt", "resources": [account(annotations)] })).await?;
+        follows(&world, "pay", &class).await
+    };
+    world.namespace("pay").create().await?;
+    let accounts = objects(&world, "pay", "v1", "ServiceAccount", "serviceaccounts");
+    let deployed = Patch::Apply(account(json!({ "cloud-role": "admin", "owner": "team" })));
+    accounts.patch("deployer", &PatchParams::apply("old-tool"), &deployed).await?;
+    world.join("pay", "std").await?;
+    edit(json!({ "cloud-role": "admin" })).await?;
+
+    Reader::at(world.cp).await?.follow("reference/rare-changes.md", "## End the hold of an earlier tool").await?;
+    edit(json!({})).await?;
+
+    let annotations = json!(accounts.get("deployer").await?.metadata.annotations);
+    ensure!(annotations["cloud-role"].is_null() && annotations["owner"] == "team", "{annotations}");
+    Ok(())
 }
 
 #[tokio::test]

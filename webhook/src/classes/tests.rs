@@ -62,7 +62,7 @@ fn a05_each_error_is_a_finding_with_path_rule_and_remedy() {
     insta::assert_snapshot!(denial.message.replace(". spec", ".\nspec"), @r#"
     spec.resources[0].kind (v1/Namespace other): v1/Namespace is denied by a built-in rule: a class cannot create namespaces; remove the item, or ask the operator's administrator to add "v1/Namespace" to policy.permit.
     spec.resources[1].metadata.finalizers (v1/ConfigMap a): a class cannot set it: the object could not be deleted if no controller removes the finalizer; remove the field.
-    spec.resources[2].data.x (v1/ConfigMap b): ".Namespace.Nmae" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false".
+    spec.resources[2].data.x (v1/ConfigMap b): ".Namespace.Nmae" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for the braces of another tool write {{ "{{" }}, because nsclass.io/template: "false" also turns off these variables.
     spec.resources[4] (v1/ConfigMap twice): is the same object as spec.resources[3] (v1/ConfigMap twice); remove one of the two items, or rename it.
     spec.resources[5].metadata.name (v1/ConfigMap Not_A_Name): "Not_A_Name" is not a DNS subdomain (lower-case letters, digits, - and ., at most 253); change the name or its variables so that every ConfigMap gets a valid name
     "#);

@@ -202,7 +202,7 @@ pub(super) struct StoredObject {
 
 /// Reads the whole object. The error is the outcome of the step, and is `Read(None)` if the object does not exist.
 pub(super) async fn read(context: &Context, owner: &str, object: &ObjectRef) -> Result<StoredObject, Outcome> {
-    let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
+    let resource = match requests::resource_of(&context.kinds, object).await {
         Ok(Some(resource)) => resource,
         Ok(None) => return Err(Outcome::Read(None)),
         Err(error) => return Err(api_errors::no_response(&error, Action::Read)),

@@ -110,7 +110,7 @@ fn c61_an_invalid_item_of_an_included_class_is_reported_with_its_class() {
     let base = json!({ "resources": [config_map("a", json!({ "x": "{{ .Nothing }}" })), config_map("b", json!({}))] });
     let all = composed(&[class("team", &["base"], &["own"]), ("base", base)]);
     assert!(all.faults(&GuardedKeys::default()).is_empty() && all.items().len() == 3);
-    insta::assert_snapshot!(sentences(all.findings()), @r#"spec.resources[0].data.x (v1/ConfigMap a in NamespaceClass base): ".Nothing" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false""#);
+    insta::assert_snapshot!(sentences(all.findings()), @r#"spec.resources[0].data.x (v1/ConfigMap a in NamespaceClass base): ".Nothing" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for the braces of another tool write {{ "{{" }}, because nsclass.io/template: "false" also turns off these variables"#);
 }
 
 #[test]

@@ -82,8 +82,8 @@ impl TemplateErrorKind {
                 "declare it in spec.inputs".to_owned()
             }
             Self::Variable(VariableError::Unknown { meant: None, .. }) => format!(
-                "the variables are {KNOWN}; for literal braces write {{{{ \"{{{{\" }}}}, or annotate the item with \
-                 nsclass.io/template: \"false\""
+                "the variables are {KNOWN}; for the braces of another tool write {{{{ \"{{{{\" }}}}, because \
+                 nsclass.io/template: \"false\" also turns off these variables"
             ),
             Self::Variable(VariableError::Key { .. }) => {
                 "write prefix/name or name, as in the metadata of the namespace".to_owned()

@@ -10,11 +10,11 @@ pub fn helm_block(text: &str) -> Option<(&'static str, &'static str)> {
     text.split(OPEN).skip(1).find_map(|rest| match rest.trim_start_matches('-').split_whitespace().next()? {
         "if" => Some((
             "a class has no {{ if }}",
-            "write an item for each case, with the annotation nsclass.io/when; if the braces are text, set nsclass.io/template: \"false\"",
+            "write an item for each case, with the annotation nsclass.io/when; if the braces are text, write the opening ones as {{ \"{{\" }}",
         )),
         "range" => Some((
             "a class has no {{ range }}",
-            "repeat the item or an element with nsclass.io/for-each; if the braces are text, set nsclass.io/template: \"false\"",
+            "repeat the item or an element with nsclass.io/for-each; if the braces are text, write the opening ones as {{ \"{{\" }}",
         )),
         _ => None,
     })

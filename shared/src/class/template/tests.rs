@@ -99,7 +99,7 @@ fn c13_a_type_needs_the_expression_to_be_the_whole_value() {
 #[test]
 fn c12_errors_have_a_position_and_a_suggestion() {
     insta::assert_snapshot!(mistakes("team: {{ .Namespace.Label.team }}"), @r#"".Namespace.Label.team" is not a variable (at character 10); write .Namespace.Labels.team"#);
-    insta::assert_snapshot!(mistakes("${{ secrets.TOKEN }}"), @r#""secrets.TOKEN" is not a variable (at character 5); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false""#);
+    insta::assert_snapshot!(mistakes("${{ secrets.TOKEN }}"), @r#""secrets.TOKEN" is not a variable (at character 5); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for the braces of another tool write {{ "{{" }}, because nsclass.io/template: "false" also turns off these variables"#);
     insta::assert_snapshot!(mistakes("{{ .Namespace.Labels.a/b/c }}"), @r#""a/b/c" in ".Namespace.Labels.a/b/c" is not a valid label or annotation key (at character 4); write prefix/name or name, as in the metadata of the namespace"#);
     insta::assert_snapshot!(mistakes("ü {{ .Class.Name"), @r#"{{ is not closed (at character 17); close the expression with }}, or write {{ "{{" }} for two literal braces"#);
     insta::assert_snapshot!(mistakes("{{ }}"), @r#"the braces are empty (at character 4); close the expression with }}, or write {{ "{{" }} for two literal braces"#);
@@ -111,7 +111,7 @@ fn c12_errors_have_a_position_and_a_suggestion() {
     insta::assert_snapshot!(mistakes(r#"{{ "{{" | int }}"#), @r#""int" is not allowed here (at character 14); write {{ .Variable | default "text" | int }}, where default and the type are optional"#);
     insta::assert_snapshot!(mistakes("{{ .Class.Name .Namespace.Name }}"), @r#"expected | or }}, found ".Namespace.Name" (at character 16); write {{ .Variable | default "text" | int }}, where default and the type are optional"#);
     insta::assert_snapshot!(mistakes("{{ | int }}"), @r#"expected | or }}, found "|" (at character 4); write {{ .Variable | default "text" | int }}, where default and the type are optional"#);
-    insta::assert_snapshot!(mistakes("{{- .Class.Name -}}"), @r#""-" is not a variable (at character 3); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false""#);
+    insta::assert_snapshot!(mistakes("{{- .Class.Name -}}"), @r#""-" is not a variable (at character 3); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for the braces of another tool write {{ "{{" }}, because nsclass.io/template: "false" also turns off these variables"#);
 }
 
 #[test]

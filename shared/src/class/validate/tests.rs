@@ -44,7 +44,7 @@ fn c12_errors_in_templates_are_found_without_a_namespace() {
     insta::assert_snapshot!(verdict(&items), @r#"
     Error RenderFailed: spec.resources[0].data.a[0] (v1/ConfigMap "{{ .Namespace.Nmae }}"): "title" is not a function (at character 27); the functions are default, optional, each, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, sha256sum, int and bool
     Error RenderFailed: spec.resources[0].data.b (v1/ConfigMap "{{ .Namespace.Nmae }}"): | int works only if the expression is the whole value (at character 1); remove the type, or the text around the expression
-    Error RenderFailed: spec.resources[0].metadata.name (v1/ConfigMap "{{ .Namespace.Nmae }}"): ".Namespace.Nmae" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false"
+    Error RenderFailed: spec.resources[0].metadata.name (v1/ConfigMap "{{ .Namespace.Nmae }}"): ".Namespace.Nmae" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for the braces of another tool write {{ "{{" }}, because nsclass.io/template: "false" also turns off these variables
     "#);
 }
 

@@ -17,10 +17,12 @@
 //! | `correction.rs` | how an object is compared with its manifest, or made equal to it |
 //! | `pull_secrets.rs` | the image pull secrets of others stay in a `ServiceAccount` |
 //! | `pod_account.rs` | a workload loses the account that its item has dropped |
+//! | `custom.rs` | when a custom resource needs a patch: for an emptied map, or for entries in another version |
 //! | `calico.rs` | where the API server of Calico differs |
 
 mod calico;
 mod correction;
+mod custom;
 mod pod_account;
 pub(super) mod pull_secrets;
 pub(super) mod transfer;
@@ -63,6 +65,8 @@ pub struct Write<'a> {
     /// What is applied, without the precondition.
     body: Value,
     transfer: Transfer,
+    /// The dry run that must pass before `patch` is sent.
+    trial: Option<Value>,
     /// The patch that is still to be sent before the apply.
     patch: Option<Value>,
     /// Each kind of refusal leads to one more try at most.
@@ -80,6 +84,8 @@ enum Retry {
     Invalid,
     /// Another manager holds a field that the edit changes.
     Conflict,
+    /// An entry of `managedFields` has another version of the kind.
+    Version,
 }
 
 impl<'a> Write<'a> {
@@ -102,6 +108,7 @@ impl<'a> Write<'a> {
             version: None,
             body: with_entries_of_others(object, manifest, &Value::Null),
             transfer: Transfer::default(),
+            trial: None,
             patch: None,
             retries: Vec::new(),
             refused: None,
@@ -115,10 +122,11 @@ impl<'a> Write<'a> {
     pub fn with_other_managers(mut self, version: Option<String>, may_have_written: bool, may_share: bool) -> Self {
         self.version = version;
         let others_matter = if self.force { may_share } else { may_have_written };
-        let depends_on_live = has_pull_secrets(self.object)
-            || pod_account::can_stay(self.object, self.manifest)
-            || (self.is_edit() && others_matter);
-        self.needs_object = self.action() == Action::Update && depends_on_live;
+        let can_empty_a_map = || custom::is_custom(self.object) && custom::has_empty_map(self.manifest);
+        self.needs_object = self.action() == Action::Update
+            && (has_pull_secrets(self.object)
+                || pod_account::can_stay(self.object, self.manifest)
+                || (self.is_edit() && (others_matter || can_empty_a_map())));
         self
     }
 
@@ -150,6 +158,15 @@ impl<'a> Write<'a> {
             // An adoption removes nothing, and a repair begins with the apply alone.
             _ => Transfer::default(),
         };
+        if self.retries.contains(&Retry::Version) {
+            self.transfer.move_to_version_of(live);
+        }
+        // Half an edit can allow more than the old and the new item, so the rest must be known to follow.
+        if self.is_edit() && custom::is_custom(self.object) && (self.force || self.transfer.ends_all_conflicts()) {
+            let is_half_an_edit = self.transfer.empty_maps(live, &body);
+            self.trial = is_half_an_edit.then(|| self.transfer.whole_edit(live, &body));
+        }
+
         self.patch = self.transfer.patch().cloned();
         self.version = match self.patch {
             None => live["metadata"]["resourceVersion"].as_str().map(str::to_owned),
@@ -166,6 +183,9 @@ impl<'a> Write<'a> {
 
     /// The next request that comes before the apply.
     pub fn next_patch(&mut self) -> Option<Request> {
+        if let Some(whole_edit) = self.trial.take() {
+            return Some(trial(&whole_edit));
+        }
         let patch = self.patch.take()?;
         let params = PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() };
         Some((params, Patch::Merge(encoded(&patch))))
@@ -213,7 +233,22 @@ impl<'a> Write<'a> {
     /// The apply for a dry run, which cannot follow a patch. It forces if only the patch ends its conflicts.
     pub fn apply_without_patches(&self) -> Request {
         let (params, apply) = self.apply();
-        (PatchParams { force: self.force || self.transfer.ends_all_conflicts(), ..params }, apply)
+        (
+            PatchParams { force: self.force || (self.patch.is_some() && self.transfer.ends_all_conflicts()), ..params },
+            apply,
+        )
+    }
+
+    /// A second dry run for the object `live`, if that of the apply cannot show whether the write is valid, because the
+    /// write takes two requests. `error` is the response to the first.
+    pub fn whole_edit(&self, live: &Value, error: Option<&Status>) -> Option<Request> {
+        let needs_two_writes = match error {
+            Some(error) if custom::is_about_a_version(error) => true,
+            // Conflicts and mistakes in the form of a manifest have another code.
+            Some(error) if error.code != 422 => false,
+            _ => self.patch.is_some(),
+        };
+        (self.was_read && needs_two_writes).then(|| trial(&self.transfer.whole_edit(live, &self.body)))
     }
 
     /// The outcome of the write, or `None` if it is tried again. `error` is the API server's response to a refused apply.
@@ -224,6 +259,10 @@ impl<'a> Write<'a> {
         }
 
         let Outcome::Refused(refusal) = &mut outcome else { return Some(outcome) };
+        if error.is_some_and(custom::is_about_a_version) {
+            // Waiting does not help, although the code is 500.
+            refusal.reason = Reason::InvalidManifest;
+        }
         if refusal.reason == Reason::InvalidManifest
             && let Some(warning) = self.warning()
         {
@@ -246,10 +285,15 @@ impl<'a> Write<'a> {
                 .is_some_and(|error| calico::refuses_version(self.object, error))
                 .then_some(Retry::Precondition);
         }
+        if error.is_some_and(custom::is_about_a_version) {
+            return Some(Retry::Version);
+        }
+
+        let can_empty_a_list = || custom::is_custom(self.object) && custom::has_empty_list(self.manifest);
         match (reason, self.cause.purpose) {
             (Reason::InvalidManifest, Purpose::Repair(_)) => Some(Retry::Invalid),
-            (Reason::InvalidManifest, Purpose::Converge) if !self.was_read && ends_rolling_updates(self.manifest) => {
-                Some(Retry::Invalid)
+            (Reason::InvalidManifest, Purpose::Converge) if !self.was_read => {
+                (ends_rolling_updates(self.manifest) || can_empty_a_list()).then_some(Retry::Invalid)
             }
             (Reason::ApplyConflict, Purpose::Converge) if !self.was_read || self.ignores() => Some(Retry::Conflict),
             _ => None,
@@ -296,6 +340,12 @@ fn params(force: bool) -> PatchParams {
         field_validation: Some(ValidationDirective::Ignore),
         ..PatchParams::default()
     }
+}
+
+/// The dry run of a merge patch. Like an apply, it fails for an unknown field.
+fn trial(patch: &Value) -> Request {
+    let params = PatchParams { dry_run: true, field_validation: Some(ValidationDirective::Strict), ..params(false) };
+    (params, Patch::Merge(encoded(patch)))
 }
 
 fn encoded(body: &Value) -> Box<RawValue> {

@@ -43,7 +43,7 @@ pub(super) fn edit(fields: &mut Fields, change: &Fields) {
 pub(super) fn get<'a>(object: &'a Value, path: &str) -> &'a Value {
     path.split('/').fold(object, |parent, step| match position(parent, step) {
         Some(index) => &parent[index],
-        None => &parent[step],
+        None => &parent[step.replace('~', "/")],
     })
 }
 
@@ -58,6 +58,7 @@ pub(super) fn set(object: &mut Value, fields: &Fields) {
 
 fn set_below(parent: &mut Value, path: &str, value: &Value) {
     let (step, rest) = path.split_once('/').unwrap_or((path, ""));
+    let step = &step.replace('~', "/");
     if let Some((key, wanted)) = key_of(step)
         && position(parent, step).is_none()
     {

@@ -1,6 +1,6 @@
 # The items of the law, the edits that their class can make, and what a team can do to their objects.
 #
-# A key is the path of a value. `name=web` is the element of a list with that key, and null removes a field. POD is
+# A key is the path of a value. `name=web` is the element of a list with that key, ~ is a slash in a name, and null removes a field. POD is
 # spec/template/spec, and WEB is its container `web`. Edits must be valid in any order.
 #
 # The first change of a team only adds, so it can also be part of what another tool has deployed. A change can have:
@@ -135,7 +135,15 @@ kinds:
       - sets: { metadata/labels/mine: team }
       - sets: { rules: [{ apiGroups: [""], resources: [pods], verbs: ["*"] }] }
 
-  # A list with keys and defaults, and a part that has no schema.
+  - resource: networkpolicies
+    is_exact: true
+    item: { apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, spec: {} }
+    edits: []
+    team:
+      - sets: { metadata/labels/mine: team }
+      - sets: { spec/ingress: [{}] }
+
+  # A list with keys and defaults, and a part that has no schema. Version v2 has one more default.
   - resource: stores
     item:
       apiVersion: past.example.com/v1
@@ -144,11 +152,16 @@ kinds:
       spec/shelves/name=old/size: 2
       spec/free/data/größe: a
       spec/free/data/last: a
+      spec/typed/prune: true
     edits:
+      - { apiVersion: past.example.com/v2 }
+      - { spec/typed: {} }
+      - { spec/free/data: {} }
       - { spec/shelves/name=mine/size: 3 }
       - { spec/shelves/name=old: null }
       - { spec/free/data/größe: null }
       - { spec/free/data: null, spec/free/other: a }
+      - { spec/shelves: [] }
       - { spec/shelves: null }
     team:
       - sets: { spec/free/data/café: team }
@@ -156,6 +169,31 @@ kinds:
       - sets: { spec/free/more/key: team }
       - sets: { spec/shelves/name=mine/size: 9 }
       - sets: { spec/shelves/name=old/size: 9 }
+      - sets: { spec/typed/heal: true }
+
+  # No schema at all.
+  - resource: crates
+    item: { apiVersion: past.example.com/v1, kind: Crate, spec/rule/from/app: a, spec/rule/port: 80, spec/old: a }
+    edits:
+      - { apiVersion: past.example.com/v2 }
+      - { spec/rule/port: 81 }
+      - { spec/rule/from: {} }
+      - { spec/old: null, spec/new: a }
+      - { spec: {} }
+    team:
+      - sets: { more/mine: team }
+      - sets: { spec/mine: team }
+      - sets: { spec/rule/from/mine: team }
+      - sets: { spec/rule/port: 8080 }
+
+  - resource: gates
+    is_exact: true
+    item: { apiVersion: past.example.com/v1, kind: Gate, metadata/annotations/nsclass.io~exact: "true", spec: {} }
+    edits: [{ spec/rules: [{ from: class }] }, { spec: {} }]
+    team:
+      - sets: { metadata/labels/mine: team }
+      - sets: { spec/rules: [{}] }
+      - sets: { spec/more/key: team }
 
 annotations:
   item: { metadata/annotations/cloud-role: admin }
@@ -164,31 +202,19 @@ annotations:
     - sets: { metadata/annotations/owner: team }
     - sets: { metadata/annotations/cloud-role: team }
 
+# The schema of `spec` in v1 and v2 of each custom kind. Objects are stored in v2.
 definitions:
-  - apiVersion: apiextensions.k8s.io/v1
-    kind: CustomResourceDefinition
-    metadata: { name: stores.past.example.com }
-    spec:
-      group: past.example.com
-      scope: Namespaced
-      names: { kind: Store, plural: stores }
-      versions:
-        - name: v1
-          served: true
-          storage: true
-          schema:
-            openAPIV3Schema:
-              type: object
-              properties:
-                spec:
-                  type: object
-                  properties:
-                    free: { type: object, x-kubernetes-preserve-unknown-fields: true }
-                    shelves:
-                      type: array
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys: [name]
-                      items:
-                        type: object
-                        required: [name]
-                        properties: { name: { type: string }, size: { type: integer, default: 1 } }
+  Store:
+    - type: object
+      properties:
+        free: &free { type: object, x-kubernetes-preserve-unknown-fields: true }
+        typed: &typed { type: object, properties: { prune: { type: boolean }, heal: { type: boolean } } }
+        shelves: &shelves
+          type: array
+          x-kubernetes-list-type: map
+          x-kubernetes-list-map-keys: [name]
+          items: { type: object, required: [name], properties: { name: { type: string }, size: { type: integer, default: 1 } } }
+    - type: object
+      properties: { free: *free, typed: *typed, shelves: *shelves, policy: { type: string, default: Keep } }
+  Crate: [*free, *free]
+  Gate: [*free, *free]

@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 
 use super::{
     fields::{self, Fields, get, is_element, overlap, wholes_around},
-    model::{Change, Kind, Made, NAME, Story, Table},
+    model::{Change, Kind, Made, NAME, Story, Table, definition},
     pasts::{Objects, Past},
 };
 
@@ -47,8 +47,8 @@ async fn c34_c148_c149_an_object_keeps_what_is_a_teams_and_gets_the_rest_of_its_
 async fn play(dice: &mut Rng) -> Result<()> {
     let cp = ControlPlane::exclusive().await?;
     let table = Table::read()?;
-    for definition in &table.definitions {
-        cp.apply_yaml(&definition.to_string()).await?;
+    for (kind, specs) in &table.definitions {
+        cp.apply_yaml(&definition("past.example.com", kind, specs).to_string()).await?;
     }
     let start = async || Operator::start(&cp, OperatorOptions::default()).await;
     let mut fleet = Fleet::new(&cp, &table.kinds, dice)?;

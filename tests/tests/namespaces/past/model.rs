@@ -1,5 +1,7 @@
 //! What the law expects of one object, from what its class and its team have done.
 
+use std::collections::BTreeMap;
+
 use anyhow::Result;
 use kube::api::{ApiResource, GroupVersionKind};
 use nsclass_shared::{api::Drift, reconcile::namespace::content::content};
@@ -16,7 +18,7 @@ pub(super) const NAME: &str = "web";
 pub(super) struct Table {
     pub(super) kinds: Vec<Kind>,
     annotations: Kind,
-    pub(super) definitions: Vec<Value>,
+    pub(super) definitions: BTreeMap<String, [Value; 2]>,
 }
 
 #[derive(Deserialize)]
@@ -52,6 +54,21 @@ impl Table {
         }
         Ok(table)
     }
+}
+
+/// The CRD of a kind whose versions v1 and v2 have these schemas of `spec`.
+pub(super) fn definition(group: &str, kind: &str, specs: &[Value; 2]) -> Value {
+    let mut definition = nsclass_testkit::served::definition(group, kind);
+    let template = definition["spec"]["versions"][0].take();
+    let version = |(name, spec): (&str, &Value)| {
+        let mut version = template.clone();
+        version["name"] = json!(name);
+        version["storage"] = json!(name == "v2");
+        version["schema"]["openAPIV3Schema"]["properties"] = json!({ "spec": spec });
+        version
+    };
+    definition["spec"]["versions"] = ["v1", "v2"].into_iter().zip(specs).map(version).collect();
+    definition
 }
 
 impl Kind {
@@ -179,12 +196,19 @@ impl Story<'_> {
         paths.dedup();
 
         let is_compared = |path: &&str| match today.get(*path) {
-            Some(value) if repairs && *value != json!({}) => true,
+            Some(value) if repairs && !is_empty(value) => true,
             // C148 has this limit.
-            None if !repairs && self.has_lost_our_entry => false,
+            wanted if wanted.is_none_or(is_empty) && !repairs && self.has_lost_our_entry => false,
             _ => !self.team.iter().any(|made| made.touches(path)),
         };
-        let differing = paths.into_iter().filter(is_compared).filter(|path| get(object, path) != get(new, path));
+        // No entry of `managedFields` holds an empty list with keys, so it is the same as none.
+        let is_no_list = |value: &Value| value.is_null() || *value == json!([]);
+        let differs = |path: &&str| {
+            let found = get(object, path);
+            let expected = get(new, path);
+            found != expected && !(is_no_list(found) && is_no_list(expected))
+        };
+        let differing = paths.into_iter().filter(is_compared).filter(differs);
         differing.map(|path| format!("{path} is {}", get(object, path))).collect()
     }
 
@@ -194,4 +218,8 @@ impl Story<'_> {
         let is_cause = |made: &Made| made.change.can_block || made.change.scales || made.manager.ends_with("-tool");
         self.drift != Drift::Repair || self.team.iter().any(is_cause)
     }
+}
+
+fn is_empty(value: &Value) -> bool {
+    *value == json!({}) || *value == json!([])
 }

@@ -246,7 +246,7 @@ impl Server {
         };
 
         let action = write.action();
-        let (answer, findings) = writes::dry_run(&self.client, &api, &object.identity, manifest, write).await;
+        let (answer, findings) = writes::dry_run(&self.client, &api, &object.identity, write).await;
         if action == Action::Update {
             shared_by_object.borrow_mut().insert(object.identity.clone(), findings);
         }

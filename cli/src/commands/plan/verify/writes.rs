@@ -26,7 +26,6 @@ pub(super) async fn dry_run(
     client: &Client,
     api: &Api<DynamicObject>,
     object: &ObjectIdentity,
-    manifest: &Value,
     mut write: Write<'_>,
 ) -> (kube::Result<DynamicObject>, Findings) {
     let mut findings = Findings::default();
@@ -47,10 +46,10 @@ pub(super) async fn dry_run(
     let send = async |(params, patch)| api.patch(&object.name, &PatchParams { dry_run: true, ..params }, &patch).await;
     let mut answer = send(write.apply_without_patches()).await;
 
-    // A field that the real edit removes can be the cause. Mistakes in the form of a manifest have another code.
-    let is_invalid = matches!(&answer, Err(kube::Error::Api(status)) if status.code == 422);
-    if is_invalid && write.next_patch().is_some() && findings.warning.is_none() {
-        answer = send(Write::correction(object, manifest, &live, true)).await;
+    if let Err(kube::Error::Api(error)) = &answer
+        && let Some(whole_edit) = write.whole_edit(&live, Some(error))
+    {
+        answer = send(whole_edit).await;
     }
     (answer, findings)
 }

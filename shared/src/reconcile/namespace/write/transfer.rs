@@ -11,15 +11,17 @@ mod displaced;
 mod dropped;
 mod entries;
 mod parts;
+mod result;
 mod strategy;
 mod theirs;
+mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
 use crate::{
-    reconcile::namespace::marks,
+    reconcile::namespace::{fields::merge_patch, marks},
     text::{few, first_few},
 };
 use entries::{Entries, HeldField};
@@ -113,7 +115,50 @@ impl Transfer {
     }
 
     pub(super) fn ends_all_conflicts(&self) -> bool {
-        self.ends_all_conflicts && self.patch.is_some()
+        self.ends_all_conflicts
+    }
+
+    /// Also gives all entries the version of `live`, after the API server has failed to convert the object to theirs.
+    pub(super) fn move_to_version_of(&mut self, live: &Value) {
+        let before = self.entries(live);
+        let after = versions::in_version_of(live, before.clone(), true);
+        if after != before {
+            self.patch = Some(with_entries(live, json!({}), &after));
+        }
+    }
+
+    /// Also removes our last keys from the maps that `manifest` leaves empty. Returns false if there are none. Otherwise
+    /// the patch makes half of the edit.
+    pub(super) fn empty_maps(&mut self, live: &Value, manifest: &Value) -> bool {
+        let transferred = self.transferred(live);
+        let Some(removal) =
+            result::emptied(&transferred, manifest).and_then(|emptied| merge_patch(&transferred, &emptied))
+        else {
+            return false;
+        };
+        self.patch = Some(with_entries(live, removal, &versions::in_version_of(live, self.entries(live), false)));
+        self.protects = true;
+        true
+    }
+
+    /// One merge patch with the result of both the transfer and the apply.
+    pub(super) fn whole_edit(&self, live: &Value, manifest: &Value) -> Value {
+        let transferred = self.transferred(live);
+        let mut patch =
+            merge_patch(&transferred, &result::applied(&transferred, manifest)).unwrap_or_else(|| json!({}));
+        patch["metadata"]["uid"] = live["metadata"]["uid"].clone();
+        patch
+    }
+
+    /// The object with the entries that the patch gives it.
+    fn transferred(&self, live: &Value) -> Value {
+        let mut transferred = live.clone();
+        transferred["metadata"]["managedFields"] = self.entries(live).into();
+        transferred
+    }
+
+    fn entries(&self, live: &Value) -> Vec<Value> {
+        self.patch.as_ref().unwrap_or(live)["metadata"]["managedFields"].as_array().cloned().unwrap_or_default()
     }
 
     /// Whether the apply must not be sent without the patch.
@@ -152,11 +197,17 @@ fn holders(fields: &[HeldField]) -> Option<String> {
 }
 
 fn patch(live: &Value, entries: Entries) -> Option<Value> {
-    let metadata = &live["metadata"];
-    let entries = entries.into_changed()?;
-    Some(json!({ "metadata": {
-        "uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"], "managedFields": entries,
-    }}))
+    let entries = versions::in_version_of(live, entries.into_changed()?, false);
+    Some(with_entries(live, json!({}), &entries))
+}
+
+/// Adds `managedFields` and the preconditions to a merge patch.
+fn with_entries(live: &Value, mut patch: Value, entries: &[Value]) -> Value {
+    for precondition in ["uid", "resourceVersion"] {
+        patch["metadata"][precondition] = live["metadata"][precondition].clone();
+    }
+    patch["metadata"]["managedFields"] = entries.into();
+    patch
 }
 
 #[cfg(test)]

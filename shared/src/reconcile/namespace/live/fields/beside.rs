@@ -11,13 +11,10 @@ pub fn beside(theirs: &Value, ours: &Value) -> Option<Value> {
     (!rest.is_empty()).then_some(Value::Object(rest))
 }
 
-/// We own everything below the end of our path.
+/// An empty map of ours is the end of our path too, so what they hold below it is an addition.
 fn minus(theirs: &Value, ours: &Value) -> Option<Map<String, Value>> {
     let theirs = theirs.as_object()?;
     let ours = ours.as_object()?;
-    if ours.is_empty() {
-        return None;
-    }
     let mut rest = Map::new();
     for (key, child) in theirs.iter().filter(|(key, _)| *key != ".") {
         match ours.get(key) {

@@ -45,6 +45,23 @@ impl<'a> PathStep<'a> {
         value.as_array()?.get(self.position(value)?)
     }
 
+    pub(crate) fn of_mut<'v>(&self, value: &'v mut Value) -> Option<&'v mut Value> {
+        if let Self::Field(name) = self {
+            return value.as_object_mut()?.get_mut(*name);
+        }
+        let position = self.position(value)?;
+        value.get_mut(position)
+    }
+
+    /// Removes the value at this step, if there is one.
+    pub(crate) fn remove_from(&self, value: &mut Value) {
+        match (self, self.position(value), value) {
+            (Self::Field(name), _, Value::Object(map)) => _ = map.remove(*name),
+            (_, Some(position), Value::Array(list)) => _ = list.remove(position),
+            _ => {}
+        }
+    }
+
     /// The step as users write it.
     pub(crate) fn readable(&self) -> String {
         match self {

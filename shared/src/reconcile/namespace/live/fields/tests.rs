@@ -21,6 +21,12 @@ fn c34_only_fields_that_others_added_are_found() {
 }
 
 #[test]
+fn c34_a_field_below_an_empty_map_of_ours_is_an_addition() {
+    let added = json!({ "f:spec": { "f:rules": {} } });
+    assert_eq!(beside(&added, &json!({ "f:spec": {} })), Some(added));
+}
+
+#[test]
 fn a_patch_replaces_whole_lists_and_lists_its_fields() {
     let live = json!({ "spec": { "ports": [{ "port": 80 }], "kept": { "a": 1 } }, "data": { "k": "1" } });
     let wanted = json!({ "spec": { "ports": [], "kept": { "a": 1 }, "new": true } });

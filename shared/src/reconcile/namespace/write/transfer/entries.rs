@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::{
-    names::{DEPLOYING_MANAGERS, FIELD_MANAGER},
+    names::{DEPLOYING_MANAGERS, FIELD_MANAGER, PULUMI_MANAGER_PREFIX},
     reconcile::namespace::live::fields::PathStep,
 };
 
@@ -44,7 +44,8 @@ impl Entry {
     /// Whether its manager may still want the fields that it shares with us. An update only says who wrote a field
     /// last, and a tool that deploys manifests is what a class replaces. Any other apply is a claim of its own.
     pub(super) fn keeps_its_fields(&self) -> bool {
-        self.is_of_subresource() || !(self.0["operation"] == "Update" || DEPLOYING_MANAGERS.contains(&self.manager()))
+        let deploys = DEPLOYING_MANAGERS.contains(&self.manager()) || self.manager().starts_with(PULUMI_MANAGER_PREFIX);
+        self.is_of_subresource() || !(self.0["operation"] == "Update" || deploys)
     }
 
     /// What it has at a path.
@@ -78,7 +79,8 @@ impl Entry {
     }
 }
 
-fn add(into: &mut Value, fields: &Value) {
+/// Adds fields to others.
+pub(super) fn add(into: &mut Value, fields: &Value) {
     if holds_itself(into) != holds_itself(fields) || into.get(".").is_some() {
         into["."] = json!({});
     }
@@ -131,6 +133,11 @@ impl<'a> Entries<'a> {
         Some(Self { before, position, ours, others, protects: false })
     }
 
+    /// Those of an object that has lost its `managedFields`.
+    pub(super) fn none() -> Self {
+        Self { before: &[], position: None, ours: Entry(Value::Null), others: Vec::new(), protects: false }
+    }
+
     /// The other entries that have something at a path.
     pub(super) fn others_at(&self, path: &[String]) -> impl Iterator<Item = (&Entry, &Value)> {
         self.others.iter().filter_map(|entry| Some((entry, entry.at(path)?)))
@@ -138,8 +145,12 @@ impl<'a> Entries<'a> {
 
     /// Whether an entry has a field below this one. Otherwise it can be a map or list that is held as one value.
     pub(super) fn is_container(&self, path: &[String]) -> bool {
-        let mut all = self.others.iter().chain([&self.ours]).filter_map(|entry| entry.at(path));
-        all.any(|fields| children(fields).next().is_some())
+        self.all_at(path).any(|fields| children(fields).next().is_some())
+    }
+
+    /// What each entry has at a path.
+    pub(super) fn all_at(&self, path: &[String]) -> impl Iterator<Item = &Value> {
+        self.others.iter().chain([&self.ours]).filter_map(|entry| entry.at(path))
     }
 
     /// Makes a field ours alone, with all below it.

@@ -86,7 +86,18 @@ fn c148_updates_and_deploying_tools_give_way_and_other_managers_keep_their_field
     }
 }
 
-const DEPLOYING: [&str; 5] = ["kubectl", "helm", "kustomize-controller", "helm-controller", "argocd-controller"];
+const DEPLOYING: [&str; 10] = [
+    "kubectl",
+    "helm",
+    "kustomize-controller",
+    "helm-controller",
+    "argocd-controller",
+    "Terraform",
+    "pulumi-kubernetes-0a1b2c3d",
+    "configsync.gke.io",
+    "fleetagent",
+    "flux-operator",
+];
 
 #[test]
 fn c148_an_object_that_we_have_not_applied_loses_nothing() {
@@ -270,6 +281,62 @@ fn c34_an_empty_map_is_a_value_of_others_only_after_a_conflict() {
         Transfer::for_edit_beside_others(&object, &mut body, true, after_conflict);
         assert_eq!(body, expected);
     }
+}
+
+fn in_version(version: &str, mut entry: Value) -> Value {
+    entry["apiVersion"] = json!(version);
+    entry
+}
+
+#[test]
+fn c148_in_a_transfer_an_entry_gets_the_new_version_only_if_the_object_has_all_its_fields() {
+    let content = json!({ "apiVersion": "v2", "spec": { "old": 1, "kept": 1 } });
+    let renamed = in_version("v1", entry("tuner", "Apply", &["spec/renamed"]));
+    let both = ["spec/old", "spec/kept"];
+    let object = live(content, &[in_version("v1", ours(&both)), in_version("v1", updated(&both)), renamed.clone()]);
+
+    let mut transfer = Transfer::for_edit(&object, &json!({ "spec": { "kept": 1 } }));
+    let moved = [in_version("v2", ours(&both)), in_version("v2", updated(&["spec/kept"]))];
+    assert_eq!(entries_after(&transfer).unwrap(), [&moved[..], std::slice::from_ref(&renamed)].concat());
+
+    transfer.move_to_version_of(&object);
+    assert_eq!(entries_after(&transfer).unwrap()[2], in_version("v2", renamed));
+}
+
+#[test]
+fn c148_the_updates_of_one_manager_in_two_versions_become_one_entry() {
+    let entries = [in_version("v1", updated(&["spec/a"])), in_version("v2", updated(&["spec/b"]))];
+    let mut transfer = Transfer::default();
+    transfer.move_to_version_of(&live(json!({ "apiVersion": "v2" }), &entries));
+    assert_eq!(entries_after(&transfer), Some(vec![in_version("v2", updated(&["spec/a", "spec/b"]))]));
+}
+
+#[test]
+fn c148_our_keys_are_removed_first_only_from_a_map_that_nothing_else_fills() {
+    let content = json!({ "spec": { "alone": { "a": 1 }, "beside": { "a": 1, "mine": 1 }, "port": 80 } });
+    let object =
+        live(content, &[ours(&["spec/alone/a", "spec/beside/a", "spec/port"]), updated(&["spec/beside/mine"])]);
+    let manifest = json!({ "spec": { "alone": {}, "beside": {}, "port": 53 } });
+
+    let mut transfer = Transfer::for_edit(&object, &manifest);
+    assert!(transfer.empty_maps(&object, &manifest));
+    assert_eq!(transfer.patch().unwrap()["spec"], json!({ "alone": { "a": null } }));
+    assert_eq!(transfer.patch().unwrap()["metadata"]["resourceVersion"], "7");
+
+    let whole = json!({ "alone": { "a": null }, "beside": { "a": null }, "port": 53 });
+    assert_eq!(transfer.whole_edit(&object, &manifest)["spec"], whole);
+}
+
+#[test]
+fn c148_the_whole_edit_keeps_the_elements_of_a_team_in_its_lists() {
+    let variable = |name: &str, value: &str| json!({ "name": name, "value": value });
+    let content = json!({ "env": [variable("OLD", "1"), variable("MINE", "1"), variable("A", "1")] });
+    let entries = [ours(&["env/OLD=/.", "env/A=/.", "env/A=/value"]), updated(&["env/OLD=/.", "env/MINE=/."])];
+    let object = live(content, &entries);
+    let manifest = repaired(json!({ "env": [variable("A", "2"), variable("NEW", "2")] }));
+
+    let patch = Transfer::for_edit(&object, &manifest).whole_edit(&object, &manifest);
+    assert_eq!(patch["env"], json!([variable("MINE", "1"), variable("A", "2"), variable("NEW", "2")]));
 }
 
 /// Keys of maps, some of them nested.

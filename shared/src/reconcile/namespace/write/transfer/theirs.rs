@@ -91,7 +91,8 @@ fn is_mark(path: &[String]) -> bool {
     matches!(path, [metadata, _, key] if metadata == "f:metadata" && key.starts_with(&format!("f:{DOMAIN}/")))
 }
 
-fn is_empty(value: &Value) -> bool {
+/// Whether it is a map or list without content.
+pub(super) fn is_empty(value: &Value) -> bool {
     *value == json!({}) || *value == json!([])
 }
 
@@ -107,20 +108,10 @@ fn has_all(live: &Value, wanted: &Value) -> bool {
 pub(super) fn leave_out(manifest: &mut Value, path: &[String]) {
     let Some((key, rest)) = path.split_first() else { return };
     let step = PathStep::parse(key);
-    match (step.position(manifest), step, manifest) {
-        (_, PathStep::Field(name), Value::Object(map)) if rest.is_empty() => _ = map.remove(name),
-        (_, PathStep::Field(name), Value::Object(map)) => {
-            if let Some(value) = map.get_mut(name) {
-                leave_out(value, rest);
-            }
-        }
-        (Some(index), _, Value::Array(list)) if rest.is_empty() => _ = list.remove(index),
-        (Some(index), PathStep::Keys(keys), Value::Array(list)) => {
-            let is_key = matches!(PathStep::parse(&rest[0]), PathStep::Field(name) if keys.contains_key(name));
-            if !is_key {
-                leave_out(&mut list[index], rest);
-            }
-        }
-        _ => {}
+    let Some(next) = rest.first() else { return step.remove_from(manifest) };
+
+    let is_key = matches!((&step, PathStep::parse(next)), (PathStep::Keys(keys), PathStep::Field(name)) if keys.contains_key(name));
+    if !is_key && let Some(child) = step.of_mut(manifest) {
+        leave_out(child, rest);
     }
 }
