@@ -67,6 +67,7 @@ kinds:
       - { POD/volumes/name=files: null, POD/volumes/name=files/emptyDir: {} }
       - { WEB/env/name=MINE/value: class, POD/volumes/name=data/persistentVolumeClaim/claimName: class }
       - { POD/containers/name=debug/image: class, POD/containers/name=debug/args: [class] }
+      - { POD/containers/name=same/image: team }
       - { POD/nodeSelector: { pool: class } }
       - { WEB/readinessProbe: null }
       - { WEB/env: null }
@@ -81,6 +82,8 @@ kinds:
       - sets: { POD/containers/name=sidecar/env/name=MINE/value: team }
       - sets: { POD/nodeSelector: { pool: team } }
       - sets: { WEB/resources/requests/cpu: 100m }
+      - sets: { WEB/readinessProbe/initialDelaySeconds: 30 }
+      - sets: { POD/containers/name=same/image: team, POD/containers/name=same/env/name=MINE/value: team }
       - { sets: { WEB/readinessProbe/httpGet: null, WEB/readinessProbe/tcpSocket/port: 81 }, place: WEB/readinessProbe }
       - { sets: { WEB/resources/limits/memory: 512Mi, WEB/resources/requests/memory: 512Mi }, place: WEB/resources/limits/memory }
       - sets: { WEB/env/name=LAST/value: null, WEB/env/name=LAST/valueFrom/fieldRef/fieldPath: metadata.name }

@@ -156,7 +156,8 @@ impl Story<'_> {
             Drift::Repair => since.iter().any(|item| {
                 item.contains_key(path) || made.change.place.as_ref().is_some_and(|place| has(item, place))
             }),
-            // C148: a value that the item sets too is the class's.
+            // C34: outside a team's own elements, an equal value of the item is the class's.
+            Drift::Report if made.elements.iter().any(|element| is_within(path, element)) => false,
             Drift::Report => since.iter().any(|item| item.get(path) == made.change.sets.get(path)),
             Drift::Ignore => false,
         };

@@ -257,6 +257,21 @@ async fn c149_a_repair_that_stays_invalid_is_reported_until_the_team_undoes_its_
 }
 
 #[tokio::test]
+async fn c149_recreate_is_not_for_a_repair() -> Result<()> {
+    let item = config_map(NAME, &json!({ "k": "class" }));
+    let (world, api) = adopted("c149-frozen", CONFIG_MAP, &item).await?;
+    let recreating = world.class("std", json!({ "immutable": "Recreate", "resources": [item] })).await?;
+    follows(&world, "pay", &recreating).await?;
+
+    let frozen = json!({ "immutable": true, "data": { "k": "team", "mine": "team" } });
+    api.patch(NAME, &PatchParams::default(), &Patch::Merge(&frozen)).await?;
+
+    says(&world.not_ready("pay", "Drifted").await?, &["refuses the repair", "immutable"])?;
+    ensure!(data(&world).await? == frozen["data"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn c149_the_repair_of_a_request_removes_only_the_limit_that_came_with_it() -> Result<()> {
     let mut with_request = deployment(0);
     with_request["spec"]["template"]["spec"]["containers"][0]["resources"] = json!({ "requests": { "cpu": "2" } });

@@ -14,7 +14,11 @@ use crate::{
 /// same text, so that repeated changes do not cause repeated writes of the condition.
 pub(crate) fn phrase(desired: &Desired, live: &LiveObject, difference: Option<&Value>) -> String {
     let mut taken = live.taken(&desired.manifest);
-    taken.extend(difference.map(|fields| live.applying_as_text(fields)).unwrap_or_default());
+    for held in difference.map(|fields| live.applying_as_text(fields)).unwrap_or_default() {
+        if !taken.contains(&held) {
+            taken.push(held);
+        }
+    }
     if !taken.is_empty() {
         return Held::phrase(&taken, "changed");
     }

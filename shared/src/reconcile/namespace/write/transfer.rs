@@ -68,8 +68,9 @@ impl Transfer {
         let mut transfer = Self::of_dropped_fields(entries, live, manifest);
         transfer.ends_all_conflicts = ignores || fields_of_others.iter().all(|theirs| !theirs.differs);
 
-        if ignores {
-            for theirs::Theirs { field, differs } in fields_of_others {
+        for theirs::Theirs { field, differs } in fields_of_others {
+            // An element that we held would go with all that a team has in it, so it is left out under `Report` too.
+            if ignores || (parts::is_element(&field.path) && !differs) {
                 theirs::leave_out(manifest, &field.path);
                 if differs {
                     transfer.left_out.push(field);

@@ -329,15 +329,29 @@ impl<C: Cluster> Applier<'_, '_, C> {
             Outcome::Refused(Refusal { reason: Reason::AdmissionChanged, .. }) if must_be_exact => {
                 self.replace(uid, self.recorded_fields()).await
             }
-            // The repair is not valid beside what others have set. Only an exact object loses that (class.md C149).
-            Outcome::Refused(Refusal { reason: Reason::InvalidManifest, message }) if self.findings.was_compared => {
-                if must_be_exact {
-                    return self.replace(uid, self.recorded_fields()).await;
-                }
+            Outcome::Refused(Refusal { reason: Reason::InvalidManifest, .. })
+                if must_be_exact && self.findings.was_compared =>
+            {
+                self.replace(uid, self.recorded_fields()).await
+            }
+            Outcome::Refused(refusal) if self.is_refused_repair(refusal.reason) => {
                 let drift = self.findings.drift.as_deref();
-                Err(fail(Reason::Drifted, drift::refused_repair(drift, &self.other_writers, &message)))
+                Err(fail(Reason::Drifted, drift::refused_repair(drift, &self.other_writers, &refusal.message)))
             }
             other => Err(self.after_failed_write(other).await),
+        }
+    }
+
+    /// Whether only a replacement could repair an object in which others may have their own fields (class.md C149).
+    fn is_refused_repair(&self, reason: Reason) -> bool {
+        let is_shared_with_others = !self.desired.exact && !self.desired.owns_its_name();
+        // The remedy for a volume claim that has grown is another one.
+        let holds_data = self.desired.identity.group_kind().holds_data();
+        match reason {
+            _ if !self.findings.was_compared || holds_data => false,
+            Reason::InvalidManifest => true,
+            Reason::ImmutableField => is_shared_with_others,
+            _ => false,
         }
     }
 

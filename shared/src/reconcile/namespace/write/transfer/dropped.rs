@@ -104,17 +104,12 @@ impl Walk<'_, '_> {
 
     /// Returns whether the field stays. It does so whole if one manager keeps a part of it.
     fn drop_whole(&mut self, path: &[String], ours: &Value) -> bool {
-        if !self.repairs && is_element(path) && !self.holds_a_value(path, ours) && self.give_away(path, ours) {
+        if !self.repairs && self.is_others_now(path, ours) && self.give_away(path, ours) {
             return true;
         }
 
-        let spares_additions = !self.repairs && !is_element(path);
-        let keepers: Vec<HeldField> = self
-            .entries
-            .others_at(path)
-            .filter(|(entry, theirs)| entry.keeps_its_fields() || (spares_additions && without(theirs, ours).is_some()))
-            .map(|(entry, _)| entry.holding(path))
-            .collect();
+        let keeping_entries = self.entries.others_at(path).filter(|(entry, _)| entry.keeps_its_fields());
+        let keepers: Vec<HeldField> = keeping_entries.map(|(entry, _)| entry.holding(path)).collect();
         if !keepers.is_empty() {
             self.dropped.kept.extend(keepers);
             return true;
@@ -131,6 +126,14 @@ impl Walk<'_, '_> {
             }
         }
         false
+    }
+
+    /// Whether a dropped part is a team's: an element whose values others have set, or a choice in which they hold more.
+    fn is_others_now(&self, path: &[String], ours: &Value) -> bool {
+        if is_element(path) {
+            return !self.holds_a_value(path, ours);
+        }
+        self.entries.others_at(path).any(|(_, theirs)| without(theirs, ours).is_some())
     }
 
     /// Whether we hold more than the keys of elements, and than maps whose content others have set.
@@ -151,7 +154,8 @@ impl Walk<'_, '_> {
         })
     }
 
-    /// Gives our part of an element to another manager that has a part of it. Returns false if there is none.
+    /// Gives our part of a whole to another manager that has a part of it, so that the whole stays valid. Returns false if
+    /// there is none.
     fn give_away(&mut self, path: &[String], ours: &Value) -> bool {
         let Some(holder) = self.entries.others.iter_mut().find(|entry| entry.at(path).is_some()) else { return false };
         holder.add(path, ours);

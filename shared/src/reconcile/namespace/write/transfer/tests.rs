@@ -257,6 +257,26 @@ fn c34_without_repair_a_dropped_element_stays_if_we_hold_only_its_key() {
 }
 
 #[test]
+fn c34_without_repair_a_dropped_probe_that_a_team_has_tuned_stays_with_its_handler() {
+    let entries = [ours(&["readinessProbe/httpGet/port"]), updated(&["readinessProbe/timeoutSeconds"])];
+    let (transfer, _) = without_repair(json!({}), &entries, json!({}), false);
+    assert_eq!(
+        entries_after(&transfer).unwrap()[1],
+        updated(&["readinessProbe/httpGet/port", "readinessProbe/timeoutSeconds"])
+    );
+}
+
+#[test]
+fn c34_under_report_an_element_of_a_team_is_applied_only_to_conflict() {
+    let content = json!({ "env": [{ "name": "MINE", "value": "team" }] });
+    let entries = [ours(&["name"]), updated(&["env/MINE=/.", "env/MINE=/value"])];
+    let other = json!({ "env": [{ "name": "MINE", "value": "class" }] });
+
+    assert_eq!(without_repair(content.clone(), &entries, content.clone(), false).1, json!({ "env": [] }));
+    assert_eq!(without_repair(content, &entries, other.clone(), false).1, other);
+}
+
+#[test]
 fn c34_a_shared_value_follows_an_edit_unless_its_manager_keeps_its_fields() {
     let both = ["data/changed", "data/same"];
     let content = json!({ "data": { "changed": "1", "same": "1" } });
