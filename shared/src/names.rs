@@ -27,9 +27,9 @@ pub const OBJECT_ANNOTATION: &str = "nsclass.io/object";
 /// Annotation on every managed object: the UID of the namespace that it belongs to.
 pub const OWNER_UID_ANNOTATION: &str = "nsclass.io/owner-namespace-uid";
 
-/// Annotation on the managed objects of a class with `drift: Repair`; its value is always `Repair` (class.md C34). The
-/// policy nsclass-lock denies changes by others to them. With `Report` and `Ignore` there is no annotation, so that
-/// switching between them changes no object.
+/// Annotation on an item: overrides `drift` of its class (class.md C151). An object that is repaired always has it with the
+/// value `Repair`, and the policy nsclass-lock denies changes by others to these. `Report` and `Ignore` of a class give no
+/// annotation, so that switching between them changes no object.
 pub const DRIFT_ANNOTATION: &str = "nsclass.io/drift";
 
 /// Annotation on every managed object: hash of the rendered manifest. It shows whether an apply succeeded whose
@@ -44,6 +44,8 @@ pub const SOURCE_VERSION_ANNOTATION: &str = "nsclass.io/source-version";
 pub const TEMPLATE_ANNOTATION: &str = "nsclass.io/template";
 /// Annotation on an item: `Delete` or `Orphan`, which overrides the class (class.md C48).
 pub const ON_DELETE_ANNOTATION: &str = "nsclass.io/on-delete";
+/// Annotation on an item: overrides `immutable` of its class (class.md C151).
+pub const IMMUTABLE_ANNOTATION: &str = "nsclass.io/immutable";
 /// Annotation on an item: `"true"` removes fields that others add (class.md C34).
 pub const EXACT_ANNOTATION: &str = "nsclass.io/exact";
 /// Annotation on an item: a label selector. Only namespaces that match it get the object (class.md C60).

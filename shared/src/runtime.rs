@@ -7,6 +7,7 @@ mod admin;
 mod args;
 mod cluster_roles;
 mod connect;
+mod creation;
 pub mod deletion;
 mod handshake;
 mod kinds;
@@ -35,6 +36,7 @@ pub use cluster_roles::ClusterRoles;
 pub use connect::{
     ClusterChoice, FoundCluster, UNUSABLE, WATCH_SECONDS, client_of, cluster, connect, ensure_supported, tcp, transport,
 };
+pub use creation::try_to_create;
 pub use handshake::served_certificate;
 pub use kinds::{Listed, Scopes, ServedKinds};
 pub use latch::Latch;

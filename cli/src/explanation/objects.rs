@@ -274,6 +274,20 @@ impl InspectedObject {
         faults
     }
 
+    /// Says what others have done with an object that was applied, if it is gone.
+    pub(super) fn deleted_or_replaced(&self, namespace: &str) -> Option<&'static str> {
+        let entry = self.entry.as_ref().filter(|entry| entry.is_applied())?;
+        match &self.live {
+            Err(Missing::Object) => Some("deleted"),
+            Ok(live)
+                if live.uid != entry.uid && live.ownership(&self.object.identity, namespace, "") != Ownership::Ours =>
+            {
+                Some("replaced by an object of others")
+            }
+            _ => None,
+        }
+    }
+
     /// Says if the object is missing, is being deleted, or has another owner.
     fn live_faults(&self, namespace: &str) -> Vec<String> {
         let live = match &self.live {

@@ -13,7 +13,7 @@ use nsclass_shared::{
     reason::Reason,
     reconcile::{
         class::status::NamespaceSummary,
-        namespace::{Failure, Version},
+        namespace::{Desired, Failure, Version},
     },
     scope::WatchedNamespace,
 };
@@ -297,10 +297,18 @@ impl Seen {
             }
         };
 
-        let exact_objects = simulation.map(Simulation::exact_objects).unwrap_or_default();
         let mut objects = Vec::new();
         for found in &self.objects {
             let identity = &found.object.identity;
+            let desired = simulation.and_then(|simulation| simulation.desired(identity));
+            let class = source_class(identity, found.class());
+            if desired.is_some_and(Desired::may_stay_deleted)
+                && let Some(left_alone) = evidence.left_alone(found, &class)
+            {
+                objects.push(left_alone);
+                continue;
+            }
+
             let mut difference = None;
             if let Some((version, namespace)) = version.zip(namespace)
                 && evidence.is_known
@@ -309,9 +317,9 @@ impl Seen {
                 && let Some(origin) = classes.origin(version, namespace, identity)
             {
                 notes.extend(found.changed_by_admission(&origin.manifest));
-                difference = found.difference(&origin.manifest, exact_objects.contains(identity));
+                difference = found.difference(&origin.manifest, desired.is_some_and(|desired| desired.exact));
             }
-            objects.push(evidence.existing(found, source_class(identity, found.class()), difference));
+            objects.push(evidence.existing(found, class, difference));
         }
 
         let next_inventory = self.next_status(simulation).into_iter().flat_map(|status| &status.inventory);

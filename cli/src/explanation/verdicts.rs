@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use nsclass_shared::{
     api::{BindingStatus, conditions, get_condition},
     identity::ObjectIdentity,
-    names::SOURCE_VERSION_ANNOTATION,
+    names::{EXCEPT_ANNOTATION, SOURCE_VERSION_ANNOTATION},
     reconcile::namespace::{Decision, Failure, Waiting},
 };
 use serde::Serialize;
@@ -99,6 +99,32 @@ impl Evidence<'_> {
             others: found.other_managers(),
             is_leaving: found.is_leaving(self.changes),
         }
+    }
+
+    /// An object with `drift: Ignore`, if others have deleted or replaced it, and the operator leaves it at that.
+    pub(super) fn left_alone(&self, found: &InspectedObject, class: &str) -> Option<Explained> {
+        let identity = found.object.identity.clone();
+        let what = found.deleted_or_replaced(self.namespace)?;
+        if self.failure(&identity).is_some()
+            || (self.changes.contains_key(&identity) && !self.changes[&identity].is_copy())
+        {
+            return None;
+        }
+
+        let remark = format!(
+            "it was {what}, and stays so because of drift: Ignore. To get it from the class again, add {}/{} to the \
+             annotation {EXCEPT_ANNOTATION} of the namespace, and then remove it there",
+            identity.kind, identity.name
+        );
+        Some(Explained {
+            identity,
+            class: class.to_owned(),
+            verdict: Verdict::Differs,
+            faults: Vec::new(),
+            remarks: vec![remark],
+            others: Vec::new(),
+            is_leaving: false,
+        })
     }
 
     /// What the class has and the binding does not record, also the items that cannot be rendered. `planned` is the

@@ -62,6 +62,14 @@ impl Change {
     }
 }
 
+/// What a simulation can ask the API server.
+#[derive(Clone, Copy)]
+pub(crate) enum Question<'a> {
+    Step(&'a Step, Cause<'a>),
+    /// Whether the object could be created once its name is free.
+    Creation(&'a Desired),
+}
+
 /// The passes until the namespace has what it should have.
 pub(crate) struct Simulation<'a> {
     situation: Situation,
@@ -118,7 +126,7 @@ impl<'a> Simulation<'a> {
     /// Runs to the end, without a request.
     pub(crate) fn run(mut self, existing: &ExistingObjects) -> Self {
         // Without requests, the future is ready at its first poll.
-        self.run_asking(existing, async |_, _| None).now_or_never();
+        self.run_asking(existing, async |_| None).now_or_never();
         self
     }
 
@@ -126,7 +134,7 @@ impl<'a> Simulation<'a> {
     pub(crate) async fn run_asking(
         &mut self,
         existing: &ExistingObjects,
-        ask: impl AsyncFn(&Step, Cause<'_>) -> Option<Outcome>,
+        ask: impl AsyncFn(Question<'_>) -> Option<Outcome>,
     ) {
         for _ in 0..MAX_PASSES {
             let situation = self.situation.clone();
@@ -156,19 +164,16 @@ impl<'a> Simulation<'a> {
         self.binding.as_ref()
     }
 
-    /// The objects to which others must add no fields (class.md C34).
-    pub(crate) fn exact_objects(&self) -> BTreeSet<ObjectIdentity> {
-        let Some((_, ClassState::Accepted(_, class))) = &self.situation.observed.requested else {
-            return BTreeSet::new();
-        };
-        class.desired.iter().filter(|object| object.exact).map(|object| object.identity.clone()).collect()
+    /// The object as the class of the namespace wants it.
+    pub(crate) fn desired(&self, object: &ObjectIdentity) -> Option<&Desired> {
+        let Some((_, ClassState::Accepted(_, class))) = &self.situation.observed.requested else { return None };
+        class.desired.iter().find(|desired| desired.identity == *object)
     }
 
     /// Whether the write of this object would also take over an object that exists already.
     pub(crate) fn creates_or_adopts(&self, object: &ObjectIdentity) -> bool {
-        let Some((_, ClassState::Accepted(_, class))) = &self.situation.observed.requested else { return false };
         matches!(self.changes.get(object), Some(Change::Created(_)))
-            && class.desired.iter().any(|item| item.identity == *object && item.settings.adoption == Adoption::Adopt)
+            && self.desired(object).is_some_and(|desired| desired.settings.adoption == Adoption::Adopt)
     }
 
     /// The namespace at the end.
@@ -303,7 +308,7 @@ struct Assumed<'s, 'a, F> {
     ask: F,
 }
 
-impl<F: AsyncFn(&Step, Cause<'_>) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
+impl<F: AsyncFn(Question<'_>) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
     async fn send(&mut self, step: &Step) -> Outcome {
         self.send_with_cause(step, Cause::default()).await
     }
@@ -320,8 +325,9 @@ impl<F: AsyncFn(&Step, Cause<'_>) -> Option<Outcome>> Cluster for Assumed<'_, '_
             self.simulation.recreated.insert(object.identity.clone());
         }
 
-        let answer =
-            (self.ask)(step, cause).await.filter(|outcome| !(was_deleted && *outcome == Outcome::PreconditionFailed));
+        let answer = (self.ask)(Question::Step(step, cause))
+            .await
+            .filter(|outcome| !(was_deleted && *outcome == Outcome::PreconditionFailed));
         let outcome = answer.unwrap_or_else(|| self.simulation.assume(step, self.existing));
         self.simulation.record(step, outcome)
     }
@@ -344,7 +350,11 @@ impl<F: AsyncFn(&Step, Cause<'_>) -> Option<Outcome>> Cluster for Assumed<'_, '_
         if let Some(refused) = self.simulation.refusal(&create) {
             return Trial::from(refused);
         }
-        (self.ask)(&create, Cause::default()).await.map_or(Trial::Passed, Trial::from)
+        (self.ask)(Question::Step(&create, Cause::default())).await.map_or(Trial::Passed, Trial::from)
+    }
+
+    async fn try_creation(&mut self, object: &Desired) -> Trial {
+        (self.ask)(Question::Creation(object)).await.map_or(Trial::Passed, Trial::from)
     }
 
     async fn confirm(&mut self, _: Option<&NamespaceClassBinding>) -> Confirmation {

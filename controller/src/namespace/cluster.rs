@@ -79,6 +79,10 @@ impl Cluster for RealCluster<'_> {
         self.worker.trial(&binding.identity, Box::pin(roles::trial(self.context, self.name, binding))).await
     }
 
+    async fn try_creation(&mut self, object: &Desired) -> Trial {
+        self.worker.trial(&object.identity, Box::pin(roles::try_creation(self.context, object))).await
+    }
+
     async fn claims_owned_by(&mut self, owner: &Desired, uid: &str) -> Result<Vec<String>, Refusal> {
         Box::pin(volume_claims::owned_by(self.context, self.name, &owner.identity, uid)).await
     }

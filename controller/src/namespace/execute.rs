@@ -7,7 +7,7 @@
 mod apply;
 mod content;
 mod record;
-mod secrets;
+pub(super) mod secrets;
 mod write_log;
 
 use k8s_openapi::api::core::v1::Namespace;

@@ -1,21 +1,19 @@
-//! Checks that the role of a role binding exists, and that the API server would accept the role binding (class.md C50).
+//! Checks that the role of a role binding exists, and that the API server would accept an object (class.md C48, C50).
 //!
-//! The pass asks for a **trial**, which is a dry run of the new role binding, before it deletes the old role binding.
+//! The pass asks for a **trial**, which is a dry run of the new object, before it deletes the old object.
 
 use std::sync::Arc;
 
-use http::header::CONTENT_TYPE;
-use kube::core::request::Error::BuildRequest;
+use kube::core::Status;
 use nsclass_shared::{
     api_error::Action,
     identity::Gvk,
-    names::FIELD_MANAGER,
-    reconcile::namespace::{Desired, Outcome, Trial, cluster_role_of},
-    runtime::ClusterRoles,
+    reconcile::namespace::{Desired, Outcome, Trial, cluster_role_of, is_role_binding},
+    runtime::{ClusterRoles, try_to_create},
 };
-use serde::de::IgnoredAny;
 use tokio_util::sync::CancellationToken;
 
+use super::execute::secrets;
 use crate::{
     api::{api_errors, requests},
     state::context::Context,
@@ -40,8 +38,7 @@ pub(super) async fn is_missing(context: &Context, namespace: &str, role: &str) -
 /// Checks that the `ClusterRole` exists, and creates the role binding in a dry run. Both requests go to the API server,
 /// because a deletion must not depend on a cache.
 pub(super) async fn trial(context: &Context, namespace: &str, binding: &Desired) -> Trial {
-    let Desired { identity, version, manifest, .. } = binding;
-    if let Some(role) = cluster_role_of(manifest) {
+    if let Some(role) = cluster_role_of(&binding.manifest) {
         context.retry_state.note_role(namespace, role);
         match ClusterRoles::lack_now(&context.client, role).await {
             Ok(false) => {}
@@ -50,20 +47,26 @@ pub(super) async fn trial(context: &Context, namespace: &str, binding: &Desired)
         }
     }
 
+    try_creation(context, binding).await
+}
+
+/// Creates an object in a dry run.
+pub(super) async fn try_creation(context: &Context, Desired { identity, version, manifest, .. }: &Desired) -> Trial {
     let kind = Gvk { group: identity.group.clone(), version: version.clone(), kind: identity.kind.clone() };
     let Some((resource, _)) = context.kinds.resource(&kind) else { return Outcome::Stale.into() };
-    // The real creation is an apply, which refuses unknown fields, so the dry run is strict too.
-    let url = format!(
-        "{}?dryRun=All&fieldValidation=Strict&fieldManager={FIELD_MANAGER}",
-        requests::url(identity, &resource)
-    );
-    let request = http::Request::post(url).header(CONTENT_TYPE, "application/json").body(manifest.to_string().into());
 
-    let role_name = manifest["roleRef"]["name"].as_str().unwrap_or_default();
-    match requests::send::<IgnoredAny>(&context.client, request.map_err(BuildRequest)).await {
-        Ok(_) => Trial::Passed,
+    let is_missing_role = |status: &Status| {
+        is_role_binding(identity)
+            && requests::is_definitely_absent(status, manifest["roleRef"]["name"].as_str().unwrap_or_default())
+    };
+    match try_to_create(&context.client, &requests::url(identity, &resource), manifest).await {
+        Ok(()) => Trial::Passed,
         // If the controller lacks the `bind` permission, the API server looks up the role and reports a missing role.
-        Err(kube::Error::Api(status)) if requests::is_definitely_absent(&status, role_name) => Trial::NoRole,
-        Err(error) => api_errors::outcome(&error, Action::Create, identity, &resource).into(),
+        Err(kube::Error::Api(ref status)) if is_missing_role(status) => Trial::NoRole,
+        Err(ref error) => {
+            let mut outcome = api_errors::outcome(error, Action::Create, identity, &resource);
+            secrets::conceal_in(manifest, &mut outcome);
+            outcome.into()
+        }
     }
 }

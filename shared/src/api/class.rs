@@ -136,6 +136,7 @@ pub struct ClassSpec {
     pub adoption: Adoption,
     /// What to do when a user or another controller changes a field that this class sets. `Repair` restores it within
     /// seconds. `Report` keeps the change and reports it in a condition and an event. `Ignore` keeps the change.
+    /// The annotation `nsclass.io/drift` of an item overrides this, except for guardrails and grants.
     #[serde(default)]
     pub drift: Drift,
     /// What happens to the objects when a namespace leaves the class, or when the class is deleted. `Delete` deletes
@@ -146,9 +147,9 @@ pub struct ClassSpec {
     pub on_delete: OnDelete,
     /// What to do when an edit of the class changes an immutable field, such as the `type` of a `Secret`.
     /// `Report` leaves the object unchanged and reports `ImmutableField`. `Recreate` deletes the object with all that
-    /// it owns, such as its pods, and creates it again. It never deletes an object that holds data, or a `StatefulSet`
-    /// whose retention policy for volume claims says `Delete`. A role binding that gets another role is always created
-    /// again.
+    /// it owns, such as its pods, and creates it again. It never deletes a volume or volume claim, an object whose item
+    /// says `Orphan`, or a `StatefulSet` whose retention policy for volume claims says `Delete`. A role binding that gets
+    /// another role is always created again. The annotation `nsclass.io/immutable` sets this for one item, which is safer.
     #[serde(default)]
     pub immutable: Immutable,
     /// How long to keep the objects after a namespace loses its class label or the class is deleted. If the label or

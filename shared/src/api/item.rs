@@ -44,6 +44,7 @@ impl JsonSchema for Item {
                     "description": "Name, labels and annotations of the object. These annotations are options for \
                                     the operator: nsclass.io/template=false does not replace variables in this item; \
                                     nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; \
+                                    nsclass.io/drift and nsclass.io/immutable override these fields of the class for this object; \
                                     nsclass.io/exact=true removes fields that others add to this object; \
                                     nsclass.io/when='.Inputs.gpu in (small, large)' creates the object only in \
                                     namespaces that match; \

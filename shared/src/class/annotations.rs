@@ -6,31 +6,33 @@ use super::template::Input;
 use crate::{
     json::{Json, Map},
     names::{
-        ALLOW_EMPTY_ANNOTATION, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, GUARDED_PREFIX,
-        KEYS_ANNOTATION, ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION,
-        WHEN_ANNOTATION,
+        ALLOW_EMPTY_ANNOTATION, DRIFT_ANNOTATION, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION,
+        GUARDED_PREFIX, IMMUTABLE_ANNOTATION, KEYS_ANNOTATION, ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION,
+        WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION, WHEN_ANNOTATION,
     },
 };
 
 pub(super) struct ItemAnnotation {
     pub(super) key: &'static str,
     /// Its only values. Without them, the module that reads the annotation checks it.
-    pub(super) choices: Option<[&'static str; 2]>,
+    pub(super) choices: &'static [&'static str],
     /// Whether the object has it too. If not, an edit of it rewrites no object.
     reaches_object: bool,
 }
 
 pub(super) const ALL: &[ItemAnnotation] = &[
-    ItemAnnotation { key: TEMPLATE_ANNOTATION, choices: Some(["true", "false"]), reaches_object: true },
-    ItemAnnotation { key: ON_DELETE_ANNOTATION, choices: Some(["Delete", "Orphan"]), reaches_object: true },
-    ItemAnnotation { key: EXACT_ANNOTATION, choices: Some(["true", "false"]), reaches_object: true },
-    ItemAnnotation { key: WHEN_ANNOTATION, choices: None, reaches_object: true },
-    ItemAnnotation { key: FROM_ANNOTATION, choices: None, reaches_object: true },
-    ItemAnnotation { key: KEYS_ANNOTATION, choices: None, reaches_object: true },
-    ItemAnnotation { key: FOR_EACH_ANNOTATION, choices: None, reaches_object: true },
-    ItemAnnotation { key: ALLOW_EMPTY_ANNOTATION, choices: None, reaches_object: true },
-    ItemAnnotation { key: WAIT_FOR_ANNOTATION, choices: None, reaches_object: false },
-    ItemAnnotation { key: WAIT_TIMEOUT_ANNOTATION, choices: None, reaches_object: false },
+    ItemAnnotation { key: TEMPLATE_ANNOTATION, choices: &["true", "false"], reaches_object: true },
+    ItemAnnotation { key: ON_DELETE_ANNOTATION, choices: &["Delete", "Orphan"], reaches_object: true },
+    ItemAnnotation { key: DRIFT_ANNOTATION, choices: &["Repair", "Report", "Ignore"], reaches_object: true },
+    ItemAnnotation { key: IMMUTABLE_ANNOTATION, choices: &["Report", "Recreate"], reaches_object: true },
+    ItemAnnotation { key: EXACT_ANNOTATION, choices: &["true", "false"], reaches_object: true },
+    ItemAnnotation { key: WHEN_ANNOTATION, choices: &[], reaches_object: true },
+    ItemAnnotation { key: FROM_ANNOTATION, choices: &[], reaches_object: true },
+    ItemAnnotation { key: KEYS_ANNOTATION, choices: &[], reaches_object: true },
+    ItemAnnotation { key: FOR_EACH_ANNOTATION, choices: &[], reaches_object: true },
+    ItemAnnotation { key: ALLOW_EMPTY_ANNOTATION, choices: &[], reaches_object: true },
+    ItemAnnotation { key: WAIT_FOR_ANNOTATION, choices: &[], reaches_object: false },
+    ItemAnnotation { key: WAIT_TIMEOUT_ANNOTATION, choices: &[], reaches_object: false },
 ];
 
 /// Whether this is one of the annotations with which an item instructs the operator.

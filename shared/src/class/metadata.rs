@@ -88,8 +88,12 @@ fn entry(item: &ItemRef, field: &str, key: &str, value: &Json<'_>) -> Option<Fin
         );
     };
 
-    let [one, other] = annotation.choices.filter(|choices| !choices.contains(&text.as_ref()))?;
-    invalid(format!("must be {one:?} or {other:?}"), "correct the value".to_owned())
+    let (last, others) = annotation.choices.split_last()?;
+    if annotation.choices.contains(&text.as_ref()) {
+        return None;
+    }
+    let others: Vec<String> = others.iter().map(|choice| format!("{choice:?}")).collect();
+    invalid(format!("must be {} or {last:?}", others.join(", ")), "correct the value".to_owned())
 }
 
 /// Whether a key belongs to `nsclass.io` or one of its subdomains.

@@ -155,7 +155,8 @@ impl<'t> ReadClass<'t> {
             Ok(declared) => (declared, None),
             Err(mistake) => (Declarations::default(), Some(mistake)),
         };
-        let mut compiled = compile(resources, &declared).with_immutable_setting(immutable);
+        let mut compiled =
+            compile(resources, &declared).with_settings(ItemSettings { adoption, drift, immutable, on_delete: None });
         let metadata_errors = namespace_metadata::fill(&mut namespace_metadata, &declared);
         compiled.findings.splice(..0, metadata_errors);
         if let Some(error) = mistake.or_else(|| declared.error()) {
@@ -179,10 +180,6 @@ impl<'t> ReadClass<'t> {
             ));
         }
         compiled.note_declarations(&declared, inputs);
-
-        for item in &mut compiled.items {
-            item.settings = ItemSettings { adoption, drift, immutable, on_delete: None };
-        }
         Self { spec: compiled.settings.clone().into(), compiled }
     }
 }

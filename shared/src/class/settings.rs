@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::api::{Adoption, Drift, FieldId, Immutable, OnDelete};
 
-/// The settings of the class that an item is from. The class that includes it cannot change them (class.md C62).
+/// The settings of the class that an item is from, or of the item itself (class.md C151). The class that includes it cannot
+/// change them (C62).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ItemSettings {
     /// What to do if the object exists already.

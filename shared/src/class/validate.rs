@@ -63,7 +63,7 @@ impl CompiledClass<'_> {
             let is_elsewhere = item.target().is_some() && placement::refusal(item, policy).is_none();
             mistakes.extend(shared_name::warn(item, scope, is_elsewhere));
             mistakes.extend(unknown_kind(item, scope));
-            mistakes.extend(job_runs_again(item));
+            mistakes.extend(job_removes_itself(item));
             mistakes.extend(super::wait_for::warn(item));
             mistakes.extend(trust::check(item, scope, is_elsewhere, guarded));
             mistakes.extend(trust::system_prefixes(item));
@@ -80,14 +80,22 @@ impl CompiledClass<'_> {
     }
 }
 
-/// Warns about a Job that Kubernetes deletes when it has finished. The repair creates it again.
-fn job_runs_again(item: &CompiledItem<'_>) -> Option<Finding> {
+/// Warns about a Job that Kubernetes deletes when it has finished, if a repair creates it again or a rollout waits for it.
+fn job_removes_itself(item: &CompiledItem<'_>) -> Option<Finding> {
     const TTL: [&str; 2] = ["spec", "ttlSecondsAfterFinished"];
-    let is_repaired_job = item.gvk().group_kind().is("batch", "Job") && item.settings().drift == Drift::Repair;
-    let message = "the Job will run again each time that Kubernetes has deleted it";
-    (is_repaired_job && item.manifest().is_set(&TTL)).then(|| {
-        item.item_ref().warning(Reason::Drifted, &FieldPath::of(TTL), message, "remove the field, or use a CronJob")
-    })
+    if !item.gvk().group_kind().is("batch", "Job") || !item.manifest().is_set(&TTL) {
+        return None;
+    }
+
+    let (message, remedy) = if item.wait_for.is_some() {
+        ("a rollout waits for the Job, and halts once Kubernetes has deleted it", "remove the field")
+    } else if item.settings().drift == Drift::Repair {
+        let remedy = "remove the field, annotate the item with nsclass.io/drift: Ignore, or use a CronJob";
+        ("the Job will run again each time that Kubernetes has deleted it", remedy)
+    } else {
+        return None;
+    };
+    Some(item.item_ref().warning(Reason::Drifted, &FieldPath::of(TTL), message, remedy))
 }
 
 /// Warns about a kind that is not served. It is misspelt, or its CRD is not installed yet.

@@ -50,7 +50,17 @@ impl GroupKind {
 
     /// Whether such an object holds data, or can own volume claims, which would be deleted with it (class.md C37).
     pub(crate) fn holds_or_owns_data(&self) -> bool {
-        self.holds_data() || self.is_stateful_set()
+        self.holds_data() || self.is_volume() || self.is_stateful_set()
+    }
+
+    /// A `PersistentVolume` can stand for data too. Stored classes have it beside `immutable: Recreate`, which
+    /// [`Self::holds_data`] would make invalid.
+    pub(crate) fn is_volume(&self) -> bool {
+        self.is("", "PersistentVolume")
+    }
+
+    pub(crate) fn is_role_binding(&self) -> bool {
+        self.group == "rbac.authorization.k8s.io" && self.kind.ends_with("RoleBinding")
     }
 
     /// Whether deleting such an object loses what a manifest cannot restore: data, or other objects (class.md C48).

@@ -1,7 +1,10 @@
 //! Remedies that fit only some kinds (class.md C37). None of them deletes an object of a kind that holds data.
 
 use super::Reason;
-use crate::identity::{GroupKind, is_built_in};
+use crate::{
+    class::rank::Rank,
+    identity::{GroupKind, is_built_in},
+};
 
 /// Some kinds, and their name in the manual.
 #[derive(Clone, Copy)]
@@ -14,6 +17,8 @@ const SCALED: KindFamily =
     KindFamily("a Deployment or StatefulSet", |kind| kind.is("apps", "Deployment") || kind.is_stateful_set());
 const BUILT_IN: KindFamily = KindFamily("another built-in kind", |kind| is_built_in(&kind.group));
 const CUSTOM: KindFamily = KindFamily("a custom kind", |kind| !is_built_in(&kind.group));
+const RANKED: KindFamily = KindFamily("a guardrail or grant", |kind| Rank::of(&kind.group, &kind.kind) != Rank::Plain);
+const ROLE_BINDINGS: KindFamily = KindFamily("a role binding", GroupKind::is_role_binding);
 const CREATED: KindFamily = KindFamily("another object that the class creates", |kind| !kind.is("", "Namespace"));
 const WITHOUT_DATA: KindFamily = KindFamily("a kind that holds no data", |kind| !kind.holds_or_owns_data());
 
@@ -28,7 +33,7 @@ pub(crate) const UNDO_IN_THE_OBJECT: &str =
     "undo that change in this one object; until then it gets no repair and no edit";
 
 /// The first row that fits counts.
-const REMEDIES: [(Reason, KindFamily, &str); 17] = [
+const REMEDIES: [(Reason, KindFamily, &str); 23] = [
     (Reason::Drifted, REFUSED_REPAIRS, UNDO_IN_THE_OBJECT),
     (Reason::ImmutableField, VOLUME_CLAIMS, GROWN),
     (Reason::InvalidManifest, VOLUME_CLAIMS, GROWN),
@@ -37,26 +42,38 @@ const REMEDIES: [(Reason, KindFamily, &str); 17] = [
     (
         Reason::Drifted,
         JOBS,
-        "remove ttlSecondsAfterFinished from the item, stop the other client, or set drift: Ignore on the class",
+        "remove ttlSecondsAfterFinished from the item, stop the other client, or annotate the item with nsclass.io/drift: Ignore",
     ),
     (
         Reason::Drifted,
         SCALED,
         "if an autoscaler changes replicas, remove that field from the item, but a workload without an autoscaler then \
-         falls to one replica; otherwise stop the other client, undo its change, or set drift: Ignore on the class",
+         falls to one replica; otherwise stop the other client, undo its change, or annotate the item with nsclass.io/drift: Ignore",
+    ),
+    (Reason::Drifted, RANKED, "stop the other client, or undo its change"),
+    (
+        Reason::Drifted,
+        CREATED,
+        "stop the other client, undo its change, or annotate the item with nsclass.io/drift: Ignore",
     ),
     (
         Reason::ApplyConflict,
         SCALED,
         "if an autoscaler owns replicas, remove that field from the item, but a workload without an autoscaler then falls \
-         to one replica; otherwise remove the field from the other manager's configuration. If the class has \
-         drift: Report, you can set drift: Repair or Ignore",
+         to one replica; otherwise remove the field from the other manager's configuration. Under drift: Report, you \
+         can annotate the item with nsclass.io/drift: Repair or Ignore",
+    ),
+    (
+        Reason::ApplyConflict,
+        RANKED,
+        "remove the field from the other manager's configuration, or give it the value of the class. If the class has \
+         drift: Report, you can set drift: Repair to take the field over",
     ),
     (
         Reason::ApplyConflict,
         CREATED,
-        "remove the field from the other manager's configuration, or undo its change. If the class has drift: Report, \
-         you can set drift: Repair to take the field over",
+        "remove the field from the other manager's configuration, or give it the value of the class. Under drift: Report, \
+         you can annotate the item with nsclass.io/drift: Repair to take the field over",
     ),
     (
         Reason::InvalidManifest,
@@ -74,15 +91,28 @@ const REMEDIES: [(Reason, KindFamily, &str); 17] = [
         Reason::ImmutableField,
         STATEFUL_SETS,
         "if persistentVolumeClaimRetentionPolicy says Delete, take the edit back, and first set both of its fields to \
-         Retain, in an edit of its own. Remove the ownerReferences of claims that the StatefulSet still owns. Then use \
-         immutable: Recreate, which also deletes what it owns, such as its pods. If the selector stays, kubectl delete \
+         Retain, in an edit of its own. Remove the ownerReferences of claims that the StatefulSet still owns. Then annotate \
+         the item with nsclass.io/immutable: Recreate, which also deletes what it owns, such as its pods. If the selector stays, kubectl delete \
          --cascade=orphan works too, and keeps the pods. Existing claims keep their size",
+    ),
+    (Reason::ImmutableField, ROLE_BINDINGS, "delete the role binding, so that the operator creates it again"),
+    (
+        Reason::ImmutableField,
+        CUSTOM,
+        "give the item the value that the object has. Or delete the object, or annotate the item with \
+         nsclass.io/immutable: Recreate; either way, what the object owns or stands for, such as a database, can be deleted too",
     ),
     (
         Reason::ImmutableField,
         WITHOUT_DATA,
-        "delete the object, or set immutable: Recreate on the class to let the operator recreate it; either way, \
-         what the object owns is deleted too",
+        "delete the object, or annotate the item with nsclass.io/immutable: Recreate to let the operator recreate it; \
+         either way, what the object owns is deleted too",
+    ),
+    (
+        Reason::NotOwned,
+        CUSTOM,
+        "rename the item, or set adoption: Adopt on the class. You can also delete the existing object, but that can \
+         delete what it stands for, such as a database",
     ),
     (
         Reason::NotOwned,
@@ -168,6 +198,22 @@ mod tests {
     fn c37_a_conflict_offers_repair_only_where_that_can_help() {
         // A conflict on the namespace or on its account `default` gets the general remedy.
         assert!(!Reason::ApplyConflict.remedy().contains("drift: Repair"));
-        assert!(Reason::ApplyConflict.remedy_for(&kind("", "ConfigMap")).contains("If the class has drift: Report"));
+        assert!(Reason::ApplyConflict.remedy_for(&kind("", "ConfigMap")).contains("Under drift: Report"));
+    }
+
+    #[test]
+    fn c151_remedies_advise_an_annotation_only_where_an_item_can_have_it() {
+        let job = kind("batch", "Job");
+        assert!(Reason::ImmutableField.remedy_for(&job).contains("nsclass.io/immutable: Recreate"));
+        assert!(Reason::Drifted.remedy_for(&job).contains("nsclass.io/drift: Ignore"));
+        assert!(Reason::ImmutableField.remedy_for(&kind("example.com", "Widget")).contains("such as a database"));
+
+        let role_binding = kind("rbac.authorization.k8s.io", "RoleBinding");
+        for reason in Reason::ALL {
+            assert!(!reason.remedy_for(&kind("", "ResourceQuota")).contains("nsclass.io/drift"), "{reason}");
+            for kind in [&role_binding, &kind("", "PersistentVolume")] {
+                assert!(!reason.remedy_for(kind).contains("nsclass.io/immutable"), "{reason}");
+            }
+        }
     }
 }

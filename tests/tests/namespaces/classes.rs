@@ -11,6 +11,7 @@ mod failing;
 mod few_rights;
 mod immutable;
 mod includes;
+mod item_settings;
 mod kinds;
 mod language;
 mod late_kind;

@@ -14,9 +14,13 @@ const PREFIX_LENGTH: usize = 6;
 
 /// Cuts the message of a refusal where an admission policy or webhook begins to quote a value.
 pub(super) fn conceal(step: &Step, outcome: &mut Outcome) {
-    let (Step::Apply { manifest, .. } | Step::Replace { manifest, .. } | Step::Inspect { manifest, .. }) = step else {
-        return;
-    };
+    if let Step::Apply { manifest, .. } | Step::Replace { manifest, .. } | Step::Inspect { manifest, .. } = step {
+        conceal_in(manifest, outcome);
+    }
+}
+
+/// The same for the outcome of any request with this manifest.
+pub(in crate::namespace) fn conceal_in(manifest: &Value, outcome: &mut Outcome) {
     let refusal = match outcome {
         Outcome::Refused(refusal) | Outcome::Busy { refusal, .. } => Some(refusal),
         Outcome::Inspected(inspected) => inspected.difference.as_mut().err(),

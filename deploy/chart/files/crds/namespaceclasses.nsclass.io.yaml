@@ -102,7 +102,8 @@ spec:
                 description: >-
                   What to do when a user or another controller changes a field that this class
                   sets. `Repair` restores it within seconds. `Report` keeps the change and reports it
-                  in a condition and an event. `Ignore` keeps the change.
+                  in a condition and an event. `Ignore` keeps the change. The annotation
+                  `nsclass.io/drift` of an item overrides this, except for guardrails and grants.
                 type: string
                 default: Repair
                 enum:
@@ -114,9 +115,10 @@ spec:
                   What to do when an edit of the class changes an immutable field, such as the
                   `type` of a `Secret`. `Report` leaves the object unchanged and reports
                   `ImmutableField`. `Recreate` deletes the object with all that it owns, such as its pods, and
-                  creates it again. It never deletes an object that holds data, or a `StatefulSet`
-                  whose retention policy for volume claims says `Delete`. A role binding that gets
-                  another role is always created again.
+                  creates it again. It never deletes a volume or volume claim, an object whose item
+                  says `Orphan`, or a `StatefulSet` whose retention policy for volume claims says
+                  `Delete`. A role binding that gets another role is always created again. The
+                  annotation `nsclass.io/immutable` sets this for one item, which is safer.
                 type: string
                 default: Report
                 enum:
@@ -314,7 +316,7 @@ spec:
                       maxLength: 63
                       minLength: 1
                     metadata:
-                      description: "Name, labels and annotations of the object. These annotations are options for the operator: nsclass.io/template=false does not replace variables in this item; nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; nsclass.io/exact=true removes fields that others add to this object; nsclass.io/when='.Inputs.gpu in (small, large)' creates the object only in namespaces that match; nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object; nsclass.io/keys=ca.crt copies only these keys; nsclass.io/for-each=.Inputs.admins creates one object for each element of the list in that input; nsclass.io/allow-empty=spec.sourceRepos lets these repeated lists of a custom kind be empty; nsclass.io/wait-for=Ready makes a rollout wait for that condition in its canaries; nsclass.io/wait-timeout=10m says after how long it halts."
+                      description: "Name, labels and annotations of the object. These annotations are options for the operator: nsclass.io/template=false does not replace variables in this item; nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; nsclass.io/drift and nsclass.io/immutable override these fields of the class for this object; nsclass.io/exact=true removes fields that others add to this object; nsclass.io/when='.Inputs.gpu in (small, large)' creates the object only in namespaces that match; nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object; nsclass.io/keys=ca.crt copies only these keys; nsclass.io/for-each=.Inputs.admins creates one object for each element of the list in that input; nsclass.io/allow-empty=spec.sourceRepos lets these repeated lists of a custom kind be empty; nsclass.io/wait-for=Ready makes a rollout wait for that condition in its canaries; nsclass.io/wait-timeout=10m says after how long it halts."
                       type: object
                       required:
                       - name

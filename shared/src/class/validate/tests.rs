@@ -250,3 +250,16 @@ proptest! {
         prop_assert_eq!(blue.render(&items).is_err(), refused, "{}", verdict(&items));
     }
 }
+
+#[test]
+fn c78_a_job_that_removes_itself_gets_a_warning_if_a_rollout_waits_for_it() {
+    let warning = |annotations: serde_json::Value| {
+        let metadata = json!({ "name": "seed", "annotations": annotations });
+        let job = json!({ "apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": { "ttlSecondsAfterFinished": 1 } });
+        let class = ReadClass::of_value("std", json!({ "resources": [job] })).unwrap();
+        job_removes_itself(&class.compiled.items()[0]).map(|warning| warning.message)
+    };
+    assert_eq!(warning(json!({ "nsclass.io/drift": "Ignore" })), None);
+    let awaited = warning(json!({ "nsclass.io/drift": "Ignore", "nsclass.io/wait-for": "Complete" }));
+    assert_eq!(awaited.unwrap(), "a rollout waits for the Job, and halts once Kubernetes has deleted it");
+}

@@ -15,6 +15,7 @@
 //! | --- | --- |
 //! | `transfer.rs` | which fields move between the entries of `managedFields`, so that the apply removes or keeps them |
 //! | `correction.rs` | how an object is compared with its manifest, or made equal to it |
+//! | `recreation.rs` | what is tried before an object is deleted to be created again |
 //! | `pull_secrets.rs` | the image pull secrets of others stay in a `ServiceAccount` |
 //! | `pod_account.rs` | a workload loses the account that its item has dropped |
 //! | `custom.rs` | when a custom resource needs a patch: for an emptied map, or for entries in another version |
@@ -25,6 +26,7 @@ mod correction;
 mod custom;
 mod pod_account;
 pub(super) mod pull_secrets;
+pub(super) mod recreation;
 pub(super) mod transfer;
 
 use kube::core::{
@@ -36,10 +38,7 @@ use serde_json::{
     value::{RawValue, to_raw_value},
 };
 
-use super::pass::{
-    cluster::{Cause, Purpose},
-    step::{Outcome, Precondition, Refusal},
-};
+use super::{Cause, Outcome, Precondition, Purpose, Refusal};
 use crate::{
     api::Drift, api_error::Action, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason,
 };

@@ -84,9 +84,11 @@ async fn c34_a_change_is_undone_even_if_the_metadata_hide_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn c34_an_addition_that_conflicts_with_our_field_is_removed() -> Result<()> {
+async fn c34_an_addition_that_conflicts_with_our_field_is_removed_from_an_exact_object() -> Result<()> {
     let world = Stage::open("c34-room").await?;
-    world.class("std", items(&[config_map("a", &json!({ "k": "1" }))])).await?;
+    let mut item = config_map("a", &json!({ "k": "1" }));
+    item["metadata"]["annotations"] = json!({ "nsclass.io/exact": "true" });
+    world.class("std", items(&[item])).await?;
     world.namespace("pay").of_class("std").create().await?;
     world.ready("pay", "std").await?;
     // A key cannot be both in data and in binaryData, so an apply is refused.

@@ -97,17 +97,16 @@ async fn c34_drift_is_no_longer_reported_after_a_manual_repair() -> Result<()> {
 }
 
 #[tokio::test]
-async fn c34_ignore_reports_only_missing_objects_and_repair_undoes_drift_later() -> Result<()> {
+async fn c34_ignore_reports_no_change_and_repair_undoes_drift_later() -> Result<()> {
     let world = Stage::open("c34-ignore").await?;
     world.class("std", class("Ignore")).await?;
     world.namespace("pay").of_class("std").create().await?;
     world.ready("pay", "std").await?;
     let mark = world.mark().await?;
     change(&world).await?;
-    let message = world.not_ready("pay", "Drifted").await?;
-    says(&message, &["ConfigMap b: it was deleted", "drift: Ignore"])?;
-    ensure!(!message.contains("ConfigMap a"), "a changed field must not be reported: {message}");
     holds_for(Duration::from_secs(2), "it stays", async || {
+        let binding = json!(world.binding("pay").await?);
+        ensure!(!binding.to_string().contains("Drifted"), "{binding}");
         ensure!(maps(&world, "pay").get_opt("b").await?.is_none(), "it was created again");
         Ok(())
     })

@@ -313,6 +313,7 @@ impl Comparison<'_> {
             recreated: false,
             possibly_recreated: false,
             may_be_recreated: false,
+            is_edited_copy: action == Action::Update && change.is_copy(),
         }
     }
 

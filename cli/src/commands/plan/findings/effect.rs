@@ -72,6 +72,7 @@ impl Effect {
 
 /// The change of an object.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 pub(crate) struct Change {
     /// Kind and name, without variables of the namespace.
     pub(crate) object: String,
@@ -91,9 +92,11 @@ pub(crate) struct Change {
     /// Whether `--check` cannot rule that out, because the edit drops a field that another manager holds too.
     #[serde(rename = "possiblyRecreated", skip_serializing_if = "std::ops::Not::not")]
     pub(crate) possibly_recreated: bool,
-    /// Whether its class allows that, with `immutable: Recreate`.
+    /// Whether its item or its class allows that, with `immutable: Recreate`.
     #[serde(skip)]
     pub(crate) may_be_recreated: bool,
+    #[serde(skip)]
+    pub(crate) is_edited_copy: bool,
 }
 
 impl Change {

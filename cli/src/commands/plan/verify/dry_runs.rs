@@ -20,8 +20,10 @@ use nsclass_shared::{
     identity::ObjectIdentity,
     names::SOURCE_VERSION_ANNOTATION,
     reason::Reason,
-    reconcile::namespace::{Cause, LiveObject, ObjectRef, Outcome, Refusal, Step, Write, is_role_binding},
-    runtime::{ServedKinds, sentence},
+    reconcile::namespace::{
+        Cause, Desired, LiveObject, ObjectRef, Outcome, Refusal, Step, Write, is_read_whole, is_role_binding,
+    },
+    runtime::{ServedKinds, sentence, try_to_create},
     scope::WatchedNamespace,
     text::first_few,
 };
@@ -37,7 +39,12 @@ use crate::{
         report::{self, Group, Report, summary::places},
     },
     output::progress,
-    preview::{classes::Classes, existing::ExistingObjects, live::live, simulation::Simulation},
+    preview::{
+        classes::Classes,
+        existing::ExistingObjects,
+        live::live,
+        simulation::{Question, Simulation},
+    },
 };
 
 /// The namespaces in which changes are checked.
@@ -128,6 +135,7 @@ pub(crate) async fn ask(
     let not_asked = report.groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
     report.check = Some(report::Asked { asked: asked.clone(), not_asked });
     report.notes.extend(fields_left_behind(&answers));
+    report.notes.extend(unchecked_copies(report));
     split_groups(report, answers, &namespaces);
 }
 
@@ -144,6 +152,19 @@ fn fields_left_behind(answers: &HashMap<String, DryRuns>) -> Vec<String> {
     let note =
         |((object, warning), namespaces)| format!("{object} in {}: {warning}", places(&Vec::from_iter(namespaces)));
     found.into_iter().map(note).collect()
+}
+
+/// The note for edited copies. The plan does not read their data, so it cannot try them.
+fn unchecked_copies(report: &Report) -> Option<String> {
+    let changes = report.groups.iter().flat_map(|group| &group.effect.changes);
+    let copies: BTreeSet<&str> = changes.filter(|change| change.is_edited_copy).map(|change| &*change.object).collect();
+    if copies.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "copies get no dry run, so it is not checked whether these are recreated, or can be created again: {}",
+        first_few(copies, ", ")
+    ))
 }
 
 /// The namespaces that get dry runs. Adds a note if some of them do not exist yet.
@@ -192,15 +213,9 @@ fn split_groups(
 impl Server {
     async fn dry_runs(&self, mut simulation: Simulation<'_>) -> DryRuns {
         let shared = RefCell::default();
-        let ask = async |step: &Step, cause: Cause<'_>| match (step, step.as_patch()) {
-            (Step::Apply { object, manifest, precondition, force }, _) => {
-                let write = Write::new(&object.identity, manifest, precondition, *force, cause);
-                self.apply(object, manifest, write, &shared).await
-            }
-            _ if step.object().is_some_and(|object| self.lacks_namespace_of(object)) => None,
-            (Step::Read(object), _) => Some(self.read(object).await),
-            (_, Some((object, patch))) => Some(self.patch(object, patch).await),
-            (_, None) => None,
+        let ask = async |question: Question<'_>| match question {
+            Question::Step(step, cause) => self.answer(step, cause, &shared).await,
+            Question::Creation(desired) => self.try_creation(desired, &shared).await,
         };
         simulation.run_asking(&ExistingObjects::new(), ask).await;
 
@@ -210,6 +225,38 @@ impl Server {
             .filter(|(object, change)| simulation.recreated.contains(object) && !is_always_replaced(object, change));
         let recreated = recreated.map(|(object, _)| object.clone()).collect();
         DryRuns { problems: simulation.problems(), recreated, shared: shared.into_inner() }
+    }
+
+    async fn answer(&self, step: &Step, cause: Cause<'_>, shared: &RefCell<SharedByObject>) -> Option<Outcome> {
+        match (step, step.as_patch()) {
+            (Step::Apply { object, manifest, precondition, force }, _) => {
+                let write = Write::new(&object.identity, manifest, precondition, *force, cause);
+                self.apply(object, manifest, write, shared).await
+            }
+            _ if step.object().is_some_and(|object| self.lacks_namespace_of(object)) => None,
+            (Step::Read(object), _) => Some(self.read(object).await),
+            (_, Some((object, patch))) => Some(self.patch(object, patch).await),
+            (_, None) => None,
+        }
+    }
+
+    /// `None` if the user may not create the object.
+    async fn try_creation(&self, desired: &Desired, shared: &RefCell<SharedByObject>) -> Option<Outcome> {
+        let object = ObjectRef { identity: desired.identity.clone(), version: desired.version.clone() };
+        let (api, resource) = match self.api(&object).await {
+            Ok(found) => found,
+            Err(outcome) => return Some(outcome),
+        };
+
+        let tried = try_to_create(&self.client, api.resource_url(), &desired.manifest).await;
+        match tried.map_or_else(|error| outcome(&error, Action::Create, &object, &resource), |()| Outcome::Done) {
+            Outcome::Refused(Refusal { reason: Reason::Forbidden, .. }) => {
+                let warning = "it is not checked whether it can be created again, because you may not create it";
+                shared.borrow_mut().entry(object.identity).or_default().warning = Some(warning.to_owned());
+                None
+            }
+            outcome => Some(outcome),
+        }
     }
 
     fn lacks_namespace_of(&self, ObjectRef { identity, .. }: &ObjectRef) -> bool {
@@ -281,11 +328,10 @@ impl Server {
         };
         let read = async {
             let name = &object.identity.name;
-            let needs_whole_object = Host::of(&object.identity).is_some()
-                || is_role_binding(&object.identity)
-                || object.identity.group_kind().is("apps", "StatefulSet");
-            let whole = if needs_whole_object { json!(api.get(name).await?) } else { Value::Null };
-            Ok(LiveObject { whole, ..live(&with_managers(&self.client, &api, name).await?.metadata) })
+            let stored = with_managers(&self.client, &api, name).await?;
+            // A dry run gives a quota no status, so the first grants must not wait for one.
+            let is_whole = is_read_whole(&object.identity) && !object.identity.group_kind().is("", "ResourceQuota");
+            Ok(LiveObject { whole: if is_whole { json!(stored) } else { Value::Null }, ..live(&stored.metadata) })
         };
         match read.await {
             Ok(live) => Outcome::Read(Some(Box::new(live))),

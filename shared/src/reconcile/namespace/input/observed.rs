@@ -10,7 +10,7 @@ use kube::ResourceExt;
 use serde_json::Value;
 
 use crate::{
-    api::{FieldId, Host, NamespaceClassBinding, NamespaceMetadata},
+    api::{Drift, FieldId, Host, NamespaceClassBinding, NamespaceMetadata},
     catalog::ClassFacts,
     class::{IncludedKeys, ItemSettings, finding::Finding, rank::Rank},
     config::NamespaceFinalizer,
@@ -229,6 +229,11 @@ impl Desired {
     /// Whether no other object may have its name, because it is a guardrail, a grant or a copy.
     pub(crate) fn owns_its_name(&self) -> bool {
         self.rank().is_exact() || !self.manifest["metadata"]["annotations"][names::SOURCE_VERSION_ANNOTATION].is_null()
+    }
+
+    /// Whether others may delete or replace it, without a repair and without a failure (class.md C34).
+    pub fn may_stay_deleted(&self) -> bool {
+        self.settings.drift == Drift::Ignore && self.rank() == Rank::Plain
     }
 
     /// Whether it is in another namespace than the one that it belongs to.

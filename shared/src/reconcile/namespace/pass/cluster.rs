@@ -34,6 +34,11 @@ pub trait Cluster {
         async { Trial::Passed }
     }
 
+    /// Asks the API server whether this object could be created once its name is free. Changes nothing.
+    fn try_creation(&mut self, _object: &Desired) -> impl Future<Output = Trial> {
+        async { Trial::Passed }
+    }
+
     /// Asks the API server for the volume claims that the object with this UID owns, and returns their names.
     fn claims_owned_by(&mut self, _owner: &Desired, _uid: &str) -> impl Future<Output = Result<Vec<String>, Refusal>> {
         async { Ok(Vec::new()) }
@@ -82,15 +87,15 @@ impl<'a> Cause<'a> {
     }
 }
 
-/// The result of [`Cluster::try_role_binding`].
+/// The result of [`Cluster::try_role_binding`] or [`Cluster::try_creation`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Trial {
-    /// The role binding could be created once its name is free.
+    /// The object could be created once its name is free.
     Passed,
     /// The role that the role binding refers to does not exist.
     NoRole,
-    /// The API server would refuse the role binding, or did not answer.
+    /// The API server would refuse the object, or did not answer.
     Refused(Refusal),
 }
 

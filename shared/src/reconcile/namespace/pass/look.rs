@@ -106,7 +106,11 @@ pub(super) async fn read_one(
 /// Whether a read of this object must fill [`LiveObject::whole`], and not only the metadata. The caller must also fill
 /// it for every object in another namespace.
 pub fn is_read_whole(object: &ObjectIdentity) -> bool {
-    Host::of(object).is_some() || is_quota(object) || is_role_binding(object) || object.group_kind().is_stateful_set()
+    Host::of(object).is_some()
+        || is_quota(object)
+        || is_role_binding(object)
+        || object.group_kind().is_stateful_set()
+        || object.group_kind().is("", "Service")
 }
 
 pub(super) fn is_quota(object: &ObjectIdentity) -> bool {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 
 use crate::{
-    api::Assessment,
+    api::{Assessment, Host},
     identity::ObjectIdentity,
     reason::{REFUSED_REPAIR, Reason, UNDO_IN_THE_OBJECT},
     text::{few, with_remedy},
@@ -40,7 +40,16 @@ impl Failure {
         if self.reason == Reason::Drifted && self.message.contains(REFUSED_REPAIR) {
             return UNDO_IN_THE_OBJECT;
         }
-        self.object.as_ref().map_or(self.reason.remedy(), |object| self.reason.remedy_for(&object.group_kind()))
+        match &self.object {
+            // The item of a host can have no setting of its own.
+            Some(object)
+                if Host::of(object).is_some() && matches!(self.reason, Reason::Drifted | Reason::ApplyConflict) =>
+            {
+                self.reason.remedy()
+            }
+            Some(object) => self.reason.remedy_for(&object.group_kind()),
+            None => self.reason.remedy(),
+        }
     }
 
     /// The message with the name of the object.

@@ -6,6 +6,7 @@
 //!
 //! An *exact* object must not have fields that others added.
 
+mod recreate;
 mod role_binding;
 
 use serde_json::json;
@@ -13,19 +14,18 @@ use serde_json::json;
 use crate::{
     api::{Adoption, Drift, Immutable},
     class::{rank::Rank, render::Fallback},
-    names::{ADOPT_FOR_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION},
+    names::{ADOPT_FOR_ANNOTATION, DRIFT_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION},
     reason::Reason,
     reconcile::namespace::{
         Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Purpose, Refusal, Step,
         access::condition::Holders,
-        live::{drift, role_binding::is_role_binding, stateful_set},
+        live::{drift, role_binding::is_role_binding},
         pass::{Pass, Stop, binding},
         record::{
             exceptions::{names_object, released},
             object::State,
         },
     },
-    text::first_few,
 };
 
 /// If another client keeps changing or replacing the object, the next pass continues.
@@ -35,7 +35,7 @@ const MAX_ATTEMPTS: u8 = 6;
 #[derive(Debug)]
 pub(super) enum Applied {
     Unchanged,
-    /// The object may differ, and is not repaired: not yet, or because its class ignores drift.
+    /// The object may differ, and is not repaired: not yet, or because its item ignores drift.
     NotRepaired,
     /// The object matches the class. `fields` is the hash of our entry in `managedFields`.
     Written {
@@ -387,52 +387,6 @@ impl<C: Cluster> Applier<'_, '_, C> {
         }
     }
 
-    /// Deletes an object that no update can correct. Always returns a [`Break`], because a later attempt creates the
-    /// object.
-    async fn delete_to_recreate(&mut self) -> Result<Applied, Break> {
-        let live = self.read().await?;
-        ensure_not_being_deleted(&live)?;
-        if !self.may_take(&live) {
-            self.note_subjects_of_others(&live);
-            if self.recorded.uid().is_some() {
-                let message = format!("its nsclass.io labels or annotations were removed ({})", live.held_by());
-                return Err(fail(Reason::NotOwned, message));
-            }
-            let message = "it differs in an immutable field, and adoption never deletes an object";
-            return Err(fail(Reason::ImmutableField, message.into()));
-        }
-        if self.desired.identity.group_kind().is_stateful_set()
-            && let Some(danger) = self.danger_to_claims(&live).await
-        {
-            let message = format!("it differs in an immutable field, and is not recreated, because {danger}");
-            return Err(fail(Reason::ImmutableField, message));
-        }
-
-        let next = self.delete(&live).await?;
-        Err(next)
-    }
-
-    /// Why the deletion of a `StatefulSet` could delete volume claims, if it could (class.md C48).
-    async fn danger_to_claims(&mut self, live: &LiveObject) -> Option<String> {
-        if stateful_set::deletes_claims(&live.whole) {
-            return Some("the retention policy Delete of the live object could delete its volume claims".to_owned());
-        }
-        if stateful_set::deletes_claims(&self.desired.manifest) {
-            return Some("the retention policy Delete of the item could delete its volume claims".to_owned());
-        }
-        if !stateful_set::may_still_own_claims(&live.whole) {
-            return None;
-        }
-        match self.pass.cluster.claims_owned_by(self.desired, &live.uid).await {
-            Ok(claims) if claims.is_empty() => None,
-            Ok(claims) => Some(format!("it still owns the volume claims {}", first_few(claims, ", "))),
-            Err(refusal) => Some(format!(
-                "the controller must list persistentvolumeclaims to see that it owns none, and cannot: {:.200}",
-                refusal.message
-            )),
-        }
-    }
-
     /// Sends the deletion. Returns how to go on.
     async fn delete(&mut self, live: &LiveObject) -> Result<Break, Stop> {
         let step = Step::Delete { object: self.desired.reference(), uid: live.uid.clone() };
@@ -460,6 +414,9 @@ impl<C: Cluster> Applier<'_, '_, C> {
         self.findings.was_compared = true;
         if let Some(inspected) = inspected {
             return self.undo_difference(inspected).await;
+        }
+        if self.desired.may_stay_deleted() {
+            return Ok(Applied::NotRepaired);
         }
         self.note_drift_or_fail("it was deleted".into())?;
         self.create().await
@@ -505,7 +462,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
     /// Handles a live object that has another UID than the recorded object.
     async fn repair_replaced(&mut self, live: LiveObject, has_same_content: bool) -> Result<Applied, Break> {
         self.is_suspect = true;
-        if has_same_content && !self.repairs() {
+        if (has_same_content && !self.repairs()) || self.desired.may_stay_deleted() {
             if self.ownership(&live) == Ownership::Ours {
                 // Only the new UID has to be recorded.
                 return Ok(Applied::Written { uid: live.uid, fields: self.recorded_fields() });
@@ -537,7 +494,9 @@ impl<C: Cluster> Applier<'_, '_, C> {
     fn note_drift_or_fail(&mut self, what: String) -> Result<(), Break> {
         if !self.repairs() {
             let drift = self.desired.settings.drift;
-            return Err(fail(Reason::Drifted, format!("{what}; not repaired, because the class has drift: {drift:?}")));
+            let has_own = self.desired.manifest["metadata"]["annotations"][DRIFT_ANNOTATION].is_string();
+            let source = if has_own { "its item" } else { "the class" };
+            return Err(fail(Reason::Drifted, format!("{what}; not repaired, because {source} has drift: {drift:?}")));
         }
         self.findings.drift = Some(what);
         Ok(())
