@@ -79,6 +79,8 @@ pub(crate) struct Simulation<'a> {
     namespace: Cow<'a, WatchedNamespace>,
     /// Objects that an earlier simulation left behind.
     released: BTreeSet<ObjectIdentity>,
+    /// The binding before the first pass.
+    stored: Option<Arc<NamespaceClassBinding>>,
     /// The binding as it was last written.
     binding: Option<Arc<NamespaceClassBinding>>,
     /// The items that cannot be applied.
@@ -108,6 +110,7 @@ impl<'a> Simulation<'a> {
         Self {
             roles,
             values,
+            stored: situation.observed.binding.clone(),
             binding: situation.observed.binding.clone(),
             situation,
             namespace: Cow::Borrowed(namespace),
@@ -168,6 +171,11 @@ impl<'a> Simulation<'a> {
     pub(crate) fn desired(&self, object: &ObjectIdentity) -> Option<&Desired> {
         let Some((_, ClassState::Accepted(_, class))) = &self.situation.observed.requested else { return None };
         class.desired.iter().find(|desired| desired.identity == *object)
+    }
+
+    /// Whether the stored binding reports this object as failing.
+    pub(crate) fn fails_today(&self, object: &ObjectIdentity) -> bool {
+        self.stored.as_ref().and_then(|binding| binding.status.as_ref()).is_some_and(|status| status.is_failing(object))
     }
 
     /// Whether the write of this object would also take over an object that exists already.

@@ -153,6 +153,13 @@ fn c142_a_command_that_fails_for_the_change_is_a_mistake_also_before_one_that_wo
 }
 
 #[test]
+fn c142_a_linked_folder_is_planned() {
+    let linked = format!("{OLD}; mv namespaces real; mkdir namespaces; ln -s ../real namespaces/linked");
+    let change = edit_class("s/ingress:/egress:/; s/- from:/- to:/");
+    assert_eq!(Repository::merging(&linked, &change).passes("cut: DNS"), [false, false]);
+}
+
+#[test]
 fn c134_the_first_classes_are_only_validated() {
     assert_eq!(Repository::merging("true", OLD).passes("only validated"), [false, true]);
     let mistyped = format!("{OLD}; {}", edit_class("s/ports/port/"));

@@ -31,7 +31,7 @@ jobs:
         #   for part in classes namespaces; do kustomize build clusters/north/$part >"$OUT/$part.yaml"; done
         include:
           - cluster: production
-            build: cp -r classes namespaces "$OUT"
+            build: cp -RL classes namespaces "$OUT"
             # A folder with Namespaces that are only test data for the plan, if you have one.
             samples: ""
     steps:

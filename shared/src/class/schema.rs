@@ -39,9 +39,14 @@ impl FromIterator<Arc<Document>> for Schemas {
 }
 
 impl Schemas {
-    /// The schemas of the kinds that classes usually have, as of the oldest supported version of Kubernetes.
+    /// The schemas of the kinds that classes usually have, with the fields of all supported versions of Kubernetes.
     pub fn compiled_in() -> Self {
         Self::from_iter([Arc::new(compiled::document())])
+    }
+
+    /// The JSON schemas of the types in these kinds by name, as of the oldest supported version.
+    pub fn oldest_types() -> serde_json::Map<String, serde_json::Value> {
+        compiled::oldest().1
     }
 
     /// Whether this kind has a schema here.

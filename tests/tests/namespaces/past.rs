@@ -6,5 +6,6 @@ mod law;
 mod model;
 mod others;
 mod pasts;
+mod prediction;
 mod teams;
 mod workload;

@@ -4,6 +4,7 @@ pub(super) mod fail_on;
 pub(super) mod losses;
 pub(super) mod print;
 pub(super) mod summary;
+mod variants;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,6 +44,9 @@ pub(crate) struct Report {
     /// Who keeps which role through a role binding that is no longer managed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) left_behind: Vec<LeftBehind>,
+    /// The values of other managers that `--check` has found to change or go.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) overwritten: Vec<Overwritten>,
     /// The workloads that the change would stop, the worst first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) workloads: Vec<Finding>,
@@ -172,6 +176,15 @@ pub(crate) struct Permissions {
     pub(crate) namespaces: Vec<String>,
 }
 
+/// A field that another manager holds and the operator does not. Its value can be secret.
+#[derive(Debug, Serialize)]
+pub(crate) struct Overwritten {
+    pub(crate) object: String,
+    pub(crate) field: String,
+    pub(crate) manager: String,
+    pub(crate) namespaces: Vec<String>,
+}
+
 /// The namespaces with changes that got dry runs, and the number of the others.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -258,13 +271,7 @@ impl Report {
     }
 
     pub(crate) fn sort(&mut self) {
-        for group in &mut self.groups {
-            group.namespaces.sort();
-        }
-        self.groups.sort_by(|a, b| {
-            let size = |group: &Group| std::cmp::Reverse(group.namespaces.len());
-            (&a.effect.class, size(a), &a.namespaces).cmp(&(&b.effect.class, size(b), &b.namespaces))
-        });
+        sort(&mut self.groups);
     }
 
     /// Counts the objects that are taken over.
@@ -304,4 +311,15 @@ impl Report {
         }
         deletions
     }
+}
+
+/// By class, the largest group first.
+fn sort(groups: &mut [Group]) {
+    for group in groups.iter_mut() {
+        group.namespaces.sort();
+    }
+    groups.sort_by(|a, b| {
+        let size = |group: &Group| std::cmp::Reverse(group.namespaces.len());
+        (&a.effect.class, size(a), &a.namespaces).cmp(&(&b.effect.class, size(b), &b.namespaces))
+    });
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{BindingStatus, Failures, InventoryEntry, Revision, Unknown};
+use crate::identity::ObjectIdentity;
 
 const WAITS_UNTIL: &str = "waitsUntil";
 const LEFT_INSTANCE: &str = "leftInstance";
@@ -48,6 +49,13 @@ impl BindingStatus {
         let failures = Failures::deserialize(self.unknown.get(FAILURES)?).ok()?;
         let is_current = self.failing_since.is_some() && self.revision == Some(failures.revision);
         is_current.then_some(failures)
+    }
+
+    /// Whether the binding reports this object as failing.
+    pub fn is_failing(&self, object: &ObjectIdentity) -> bool {
+        let name = object.readable();
+        self.failures()
+            .is_some_and(|failures| failures.items.iter().any(|item| item.name == name && item.group == object.group))
     }
 
     pub(crate) fn set_failures(&mut self, failures: Option<Failures>) {

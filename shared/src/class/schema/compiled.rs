@@ -1,4 +1,7 @@
-//! Schemas from the types of `k8s-openapi`, for commands that have no cluster.
+//! Schemas for commands that have no cluster: those of `k8s-openapi` for the oldest supported version of Kubernetes, and
+//! the fields that were added up to the pinned version. `cargo generate` writes the list of these.
+
+use std::collections::BTreeMap;
 
 use k8s_openapi::{
     Resource,
@@ -6,11 +9,33 @@ use k8s_openapi::{
 };
 use schemars::{JsonSchema, SchemaGenerator};
 
+use serde_json::{Map, Value};
+
 use super::Document;
 use crate::identity::Gvk;
 
-/// Each kind adds the descriptions of its fields to the program, so rare kinds are left out.
+/// For each older type, the schemas of its new fields. For each new type, its whole schema.
+const NEWER_FIELDS: &str = include_str!("newer_fields.json");
+
 pub(super) fn document() -> Document {
+    let (kinds, mut schemas) = oldest();
+    // invariant: the file is generated, and a test reads fields of it.
+    let newer: Map<String, Value> = serde_json::from_str(NEWER_FIELDS).unwrap_or_default();
+    for (name, schema) in newer {
+        match schemas.get_mut(&name).and_then(|older| older["properties"].as_object_mut()) {
+            Some(fields) => fields.extend(schema["properties"].as_object().cloned().unwrap_or_default()),
+            None => _ = schemas.insert(name, schema),
+        }
+    }
+
+    let shapes =
+        schemas.into_iter().map(|(name, schema)| (name, serde_json::from_value(schema).unwrap_or_default())).collect();
+    Document { kinds, shapes }
+}
+
+/// The name of the schema of each kind, and all schemas by name. Each kind adds the descriptions of its fields to the
+/// program, so rare kinds are left out.
+pub(super) fn oldest() -> (BTreeMap<Gvk, String>, Map<String, Value>) {
     let kinds = [
         add::<core::v1::ConfigMap>,
         add::<core::v1::LimitRange>,
@@ -37,9 +62,7 @@ pub(super) fn document() -> Document {
 
     let mut generator = SchemaGenerator::default();
     let kinds = kinds.into_iter().map(|add| add(&mut generator)).collect();
-    let schemas = generator.take_definitions(false).into_iter();
-    let shapes = schemas.map(|(name, schema)| (name, serde_json::from_value(schema).unwrap_or_default())).collect();
-    Document { kinds, shapes }
+    (kinds, generator.take_definitions(false))
 }
 
 /// Adds the schema of a kind to the generator. Returns the kind and the name of its schema.

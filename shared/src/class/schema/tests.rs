@@ -127,3 +127,18 @@ fn a19_an_integer_or_a_boolean_as_text_gets_a_warning_where_the_field_refuses_te
         );
     }
 }
+
+#[test]
+fn c134_a_field_of_a_newer_kubernetes_passes_and_a_typo_in_it_does_not() {
+    let pod =
+        |rule: serde_json::Value| json!({ "spec": { "containers": [{ "name": "a", "restartPolicyRules": [rule] }] } });
+    let schemas = Schemas::compiled_in();
+    assert_eq!(
+        mistakes(&schemas, "v1", "Pod", pod(json!({ "action": "Restart", "exitCodes": { "values": [42] } }))),
+        ""
+    );
+    assert!(
+        mistakes(&schemas, "v1", "Pod", pod(json!({ "acton": "Restart" })))
+            .contains("unknown field (did you mean action?)")
+    );
+}

@@ -15,6 +15,7 @@
 //! | --- | --- |
 //! | `transfer.rs` | which fields move between the entries of `managedFields`, so that the apply removes or keeps them |
 //! | `correction.rs` | how an object is compared with its manifest, or made equal to it |
+//! | `dry_run.rs` | what the plan sends in place of two writes, and which values of others a write overwrites |
 //! | `recreation.rs` | what is tried before an object is deleted to be created again |
 //! | `pull_secrets.rs` | the image pull secrets of others stay in a `ServiceAccount` |
 //! | `pod_account.rs` | a workload loses the account that its item has dropped |
@@ -24,6 +25,7 @@
 mod calico;
 mod correction;
 mod custom;
+mod dry_run;
 mod pod_account;
 pub(super) mod pull_secrets;
 pub(super) mod recreation;
@@ -229,27 +231,6 @@ impl<'a> Write<'a> {
         (params(self.force), Patch::Apply(encoded(&body)))
     }
 
-    /// The apply for a dry run, which cannot follow a patch. It forces if only the patch ends its conflicts.
-    pub fn apply_without_patches(&self) -> Request {
-        let (params, apply) = self.apply();
-        (
-            PatchParams { force: self.force || (self.patch.is_some() && self.transfer.ends_all_conflicts()), ..params },
-            apply,
-        )
-    }
-
-    /// A second dry run for the object `live`, if that of the apply cannot show whether the write is valid, because the
-    /// write takes two requests. `error` is the response to the first.
-    pub fn whole_edit(&self, live: &Value, error: Option<&Status>) -> Option<Request> {
-        let needs_two_writes = match error {
-            Some(error) if custom::is_about_a_version(error) => true,
-            // Conflicts and mistakes in the form of a manifest have another code.
-            Some(error) if error.code != 422 => false,
-            _ => self.patch.is_some(),
-        };
-        (self.was_read && needs_two_writes).then(|| trial(&self.transfer.whole_edit(live, &self.body)))
-    }
-
     /// The outcome of the write, or `None` if it is tried again. `error` is the API server's response to a refused apply.
     pub fn after_apply(&mut self, mut outcome: Outcome, error: Option<&Status>) -> Option<Outcome> {
         if outcome == Outcome::PreconditionFailed && !self.was_read && self.required_version().is_some() {
@@ -302,11 +283,6 @@ impl<'a> Write<'a> {
     /// Names the fields that do not follow the edit, with their managers.
     pub fn warning(&self) -> Option<String> {
         self.transfer.warning()
-    }
-
-    /// Whether the edit drops a field that a dry run of the apply alone would keep.
-    pub fn hides_a_removal(&self) -> bool {
-        self.transfer.moves_dropped_fields()
     }
 
     /// A key that a team has just applied as `stringData` causes no conflict, so only a precondition protects it.

@@ -189,6 +189,14 @@ kinds:
       - sets: { spec/rule/from/mine: team }
       - sets: { spec/rule/port: 8080 }
 
+  # Its zone is immutable.
+  - resource: vaults
+    item: { apiVersion: past.example.com/v1, kind: Vault, metadata/annotations/nsclass.io~immutable: Recreate, spec/zone: a, spec/size: 1 }
+    edits: [{ spec/zone: b }, { spec/size: 2 }, { spec/size: null }]
+    team:
+      - sets: { spec/mine: team }
+      - sets: { spec/size: 9 }
+
   - resource: gates
     is_exact: true
     item: { apiVersion: past.example.com/v1, kind: Gate, metadata/annotations/nsclass.io~exact: "true", spec: {} }
@@ -221,3 +229,9 @@ definitions:
       properties: { free: *free, typed: *typed, shelves: *shelves, policy: { type: string, default: Keep } }
   Crate: [*free, *free]
   Gate: [*free, *free]
+  Vault:
+    - &vault
+      type: object
+      x-kubernetes-preserve-unknown-fields: true
+      properties: { zone: { type: string, x-kubernetes-validations: [{ rule: self == oldSelf, message: zone is immutable }] } }
+    - *vault

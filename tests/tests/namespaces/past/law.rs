@@ -3,6 +3,8 @@
 //!
 //! - **Kept:** the object has its UID, and a team's value stays unless C34, C148 or C149 gives it to the class.
 //! - **Arrived:** the other fields of the item are as in a new namespace, or the binding or an event names the object.
+//! - **Predicted:** before each edit, `nsclass plan --check=all` says whether it is refused, whether the object is recreated,
+//!   and which value of a team's it overwrites or removes. Only a recreation that it has named is an exception to Kept.
 //!
 //! `PROPTEST_RNG_SEED` chooses the combinations. `kinds.yaml` has their parts, and `model.rs` what is expected.
 
@@ -28,6 +30,7 @@ use super::{
     fields::{self, Fields, get, is_element, overlap, wholes_around},
     model::{Change, Kind, Made, NAME, Story, Table, definition},
     pasts::{Objects, Past},
+    prediction::Prediction,
 };
 
 /// The managers of a team's server-side applies, before the first and the second edit. A class replaces the first of
@@ -35,7 +38,7 @@ use super::{
 const APPLIERS: [[&str; 2]; 2] = [["helm-controller", "team-tool"], ["argocd-controller", "other-tool"]];
 
 #[tokio::test]
-async fn c34_c148_c149_an_object_keeps_what_is_a_teams_and_gets_the_rest_of_its_item() -> Result<()> {
+async fn c34_c80_c148_c149_an_object_keeps_what_is_a_teams_and_gets_the_rest_as_planned() -> Result<()> {
     let seed = std::env::var("PROPTEST_RNG_SEED").map_or(Ok(1), |seed| seed.parse())?;
     let mut dice = Rng::with_seed(seed);
     for round in 0..nsclass_testkit::size(1, 5) {
@@ -63,16 +66,18 @@ async fn play(dice: &mut Rng) -> Result<()> {
 
     fleet.let_teams_work(dice).await?;
     fleet.check().await?;
-    fleet.edit_classes(dice).await?;
-    fleet.check().await?;
+    let before = fleet.plan_edit(&cp, dice).await?;
+    fleet.store_classes().await?;
+    fleet.check_edit(&before).await?;
     fleet.let_teams_work(dice).await?;
     fleet.check().await?;
 
     // The next controller has seen none of this, and finds the edit when it starts.
+    let before = fleet.plan_edit(&cp, dice).await?;
     stop(operator).await?;
-    fleet.edit_classes(dice).await?;
+    fleet.store_classes().await?;
     let _operator = start().await?;
-    fleet.check().await
+    fleet.check_edit(&before).await
 }
 
 async fn stop(operator: Operator) -> Result<()> {
@@ -88,6 +93,8 @@ struct Fleet<'a> {
     tenants: Vec<Tenant>,
     /// How many edits each class has had.
     edits: usize,
+    /// The plan of the edit that is under way.
+    prediction: Prediction,
 }
 
 struct Class {
@@ -135,7 +142,15 @@ impl<'a> Fleet<'a> {
             }
         }
         let kubeconfig = cp.kubeconfig("past", &Identity::Admin)?;
-        Ok(Self { world: World::new(cp, "past"), kubeconfig, kinds, classes, tenants, edits: 0 })
+        Ok(Self {
+            world: World::new(cp, "past"),
+            kubeconfig,
+            kinds,
+            classes,
+            tenants,
+            edits: 0,
+            prediction: Prediction::default(),
+        })
     }
 
     async fn create(&mut self) -> Result<()> {
@@ -220,7 +235,8 @@ fn added_elements(change: &Change, object: &Value) -> Vec<String> {
 
 /// What classes and teams do.
 impl Fleet<'_> {
-    async fn edit_classes(&mut self, dice: &mut Rng) -> Result<()> {
+    /// Chooses the next edit of each class, and plans it. Returns the state before.
+    async fn plan_edit(&mut self, cp: &ControlPlane, dice: &mut Rng) -> Result<Snapshot> {
         for class in &mut self.classes {
             for (kind, versions) in self.kinds.iter().zip(&mut class.versions) {
                 let mut item = versions[self.edits].clone();
@@ -231,17 +247,27 @@ impl Fleet<'_> {
             }
         }
         self.edits += 1;
-        self.store_classes().await
+
+        let manifest = |class: &Class| {
+            let metadata = json!({ "name": self.world.name(&class.short) });
+            json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": metadata, "spec": self.spec(class) })
+        };
+        self.prediction = Prediction::of(cp, &self.classes.iter().map(manifest).collect::<Vec<_>>()).await?;
+        self.snapshot().await
     }
 
     async fn store_classes(&mut self) -> Result<()> {
-        for class in &mut self.classes {
-            let items =
-                self.kinds.iter().zip(&class.versions).map(|(kind, versions)| kind.manifest(&versions[self.edits]));
-            let spec = json!({ "adoption": "Adopt", "drift": class.drift, "resources": Vec::from_iter(items) });
-            class.generation = self.world.class(&class.short, spec).await?.metadata.generation;
+        for index in 0..self.classes.len() {
+            let class = &self.classes[index];
+            self.classes[index].generation =
+                self.world.class(&class.short, self.spec(class)).await?.metadata.generation;
         }
         Ok(())
+    }
+
+    fn spec(&self, class: &Class) -> Value {
+        let items = self.kinds.iter().zip(&class.versions).map(|(kind, versions)| kind.manifest(&versions[self.edits]));
+        json!({ "adoption": "Adopt", "drift": class.drift, "resources": Vec::from_iter(items) })
     }
 
     /// Makes up to two changes in each object.
@@ -321,6 +347,62 @@ async fn send(
 
 /// The law.
 impl Fleet<'_> {
+    async fn check_edit(&mut self, before: &Snapshot) -> Result<()> {
+        self.check().await?;
+        let after = eventually("Predicted", async || {
+            let after = self.snapshot().await?;
+            let surprises = self.surprises(before, &after);
+            ensure!(surprises.is_empty(), "after {} edits:\n{}", self.edits, surprises.join("\n"));
+            Ok(after)
+        })
+        .await?;
+
+        // A recreated object has nothing of its team.
+        self.prediction = Prediction::default();
+        for tenant in &mut self.tenants {
+            for (index, uid) in tenant.uids.iter_mut().enumerate() {
+                let now = &after.object(&self.world.name(&tenant.short), index)["metadata"]["uid"];
+                if uid != now {
+                    uid.clone_from(now);
+                    tenant.team[index].clear();
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// What the edit has done, and the plan has not said, or the other way round.
+    fn surprises(&self, before: &Snapshot, after: &Snapshot) -> Vec<String> {
+        let mut surprises = Vec::new();
+        for (tenant, index, kind) in self.all_objects() {
+            let name = self.world.name(&tenant.short);
+            let story = self.story(tenant, index);
+            let object = after.object(&name, index);
+            let mut found = Vec::new();
+
+            let is_edited = story.versions[self.edits] != story.versions[self.edits - 1];
+            let is_refused = after.failure(&name, kind).is_some_and(|reason| reason != "Drifted");
+            if is_edited && is_refused != self.prediction.is_refused(&name, kind) {
+                found.push(format!("refused: {is_refused}"));
+            }
+
+            let is_recreated = object["metadata"]["uid"] != tenant.uids[index];
+            if is_recreated != self.prediction.is_recreated(&name, kind) {
+                found.push(format!("recreated: {is_recreated}"));
+            }
+
+            for path in story.overwritten(before.object(&name, index), object) {
+                if !is_recreated && !self.prediction.is_overwritten(&name, kind, path) {
+                    found.push(format!("overwritten: {path}"));
+                }
+            }
+            if !found.is_empty() {
+                surprises.push(self.describe(tenant, index, &found));
+            }
+        }
+        surprises
+    }
+
     async fn check(&self) -> Result<()> {
         for class in &self.classes {
             let new = self.new_namespace(class);
@@ -345,8 +427,12 @@ impl Fleet<'_> {
 
     fn losses(&self, snapshot: &Snapshot) -> Vec<String> {
         let mut losses = Vec::new();
-        for (tenant, index, _) in self.all_objects() {
-            let object = snapshot.object(&self.world.name(&tenant.short), index);
+        for (tenant, index, kind) in self.all_objects() {
+            let name = self.world.name(&tenant.short);
+            if self.prediction.is_recreated(&name, kind) {
+                continue;
+            }
+            let object = snapshot.object(&name, index);
             let mut lost = self.story(tenant, index).lost(object);
             if object["metadata"]["uid"] != tenant.uids[index] {
                 lost.push("its UID".to_owned());
@@ -466,11 +552,16 @@ impl Snapshot {
         self.objects.get(&(namespace.to_owned(), index)).unwrap_or(&Value::Null)
     }
 
+    /// The reason with which the binding names the object.
+    fn failure(&self, namespace: &str, kind: &Kind) -> Option<&Value> {
+        let mut failures = self.status(namespace)["failures"]["items"].as_array()?.iter();
+        failures.find(|failure| failure["name"] == format!("{} {NAME}", kind.name())).map(|failure| &failure["reason"])
+    }
+
     /// Whether the binding or an event names the object.
     fn names(&self, namespace: &str, kind: &Kind) -> bool {
         let object = format!("{} {NAME}", kind.name());
-        let mut failures = self.status(namespace)["failures"]["items"].as_array().into_iter().flatten();
-        failures.any(|failure| failure["name"] == object)
+        self.failure(namespace, kind).is_some()
             || self.notes.iter().any(|(about, note)| about == namespace && note.starts_with(&object))
     }
 }

@@ -142,6 +142,19 @@ impl Story<'_> {
         lost
     }
 
+    /// The paths of the team's values that the last edit has changed. A value that the item had too was the class's.
+    pub(super) fn overwritten(&self, before: &Value, after: &Value) -> Vec<&str> {
+        let earlier = &self.versions[..self.versions.len() - 1];
+        let values = self.team.iter().flat_map(|made| &made.change.sets);
+        let is_overwritten = |(path, value): &(&String, &Value)| {
+            !value.is_null()
+                && get(before, path) == *value
+                && get(after, path) != *value
+                && earlier.iter().all(|item| item.get(*path) != Some(value))
+        };
+        values.filter(is_overwritten).map(|(path, _)| path.as_str()).collect()
+    }
+
     fn is_given_to_class(&self, made: &Made, path: &str) -> bool {
         let since = &self.versions[made.edits..];
         // C34: all content of an exact object.

@@ -147,7 +147,7 @@ async fn c31_c148_only_a_shared_object_is_read_before_an_edit() -> Result<()> {
 }
 
 #[tokio::test]
-async fn c80_c148_the_plan_passes_an_edit_that_works_and_counts_a_possible_removal() -> Result<()> {
+async fn c80_c148_the_plan_passes_an_edit_that_works_and_finds_mistakes_beside_its_removals() -> Result<()> {
     let (world, _) = adopted("c148-plan", DEPLOYMENT, &deployment(0)).await?;
     let check = async |spec: &Value| {
         Ok::<_, anyhow::Error>(planned(&world, "std", spec, &["--check"]).await?.0["groups"][0].take())
@@ -157,18 +157,10 @@ async fn c80_c148_the_plan_passes_an_edit_that_works_and_counts_a_possible_remov
     let group = check(&spec).await?;
     ensure!(group["problems"] == json!([]) && group["changes"][0]["possiblyRecreated"].is_null(), "{group}");
 
+    // The dry run has the removals too, so it rules a recreation out.
     spec["immutable"] = json!("Recreate");
-    let group = check(&spec).await?;
-    ensure!(group["changes"][0]["possiblyRecreated"] == true, "{group}");
-    let file = tempfile::NamedTempFile::new()?;
-    let manifest = json!({
-        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": world.name("std") }, "spec": spec,
-    });
-    std::fs::write(&file, manifest.to_string())?;
-    let arguments = ["plan", "--check", "--fail-on=removals", "-f", file.path().to_str().context("a path")?];
-    let (code, text) =
-        crate::namespaces::plan::nsclass(world.cp, &nsclass_testkit::Identity::Admin, &arguments).await?;
-    ensure!(code == 3 && text.contains("Deployment web may be deleted and created again"), "{code}: {text}");
+    let change = check(&spec).await?["changes"][0].take();
+    ensure!(change["possiblyRecreated"].is_null() && change["recreated"].is_null(), "{change}");
 
     // Real mistakes are still found beside the fields that go.
     for (field, value, problem) in [
@@ -180,6 +172,68 @@ async fn c80_c148_the_plan_passes_an_edit_that_works_and_counts_a_possible_remov
         wrong["spec"][field] = value;
         says(&check(&class(&wrong)).await?["problems"].to_string(), &[problem])?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c80_the_plan_refuses_an_edit_that_drops_a_field_and_does_not_fit_a_teams_request() -> Result<()> {
+    let limited = |edits, memory: &str| {
+        let mut item = deployment(edits);
+        item["spec"]["template"]["spec"]["containers"][0]["resources"] = json!({ "limits": { "memory": memory } });
+        item
+    };
+    let (world, api) = adopted("c80-request", DEPLOYMENT, &limited(1, "1Gi")).await?;
+    let container = json!({ "name": "web", "resources": { "requests": { "memory": "768Mi" } } });
+    let request = Patch::Strategic(json!({ "spec": { "template": { "spec": { "containers": [container] } } } }));
+    api.patch(NAME, &PatchParams::default(), &request).await?;
+
+    let (report, _) = planned(&world, "std", &class(&limited(2, "512Mi")), &["--check"]).await?;
+    says(&report["groups"][0]["problems"].to_string(), &["768Mi", "InvalidManifest"])
+}
+
+#[tokio::test]
+async fn c80_the_verdict_names_an_overwritten_field_and_its_manager_but_not_its_value() -> Result<()> {
+    let (world, api) = adopted("c80-overwritten", DEPLOYMENT, &deployment(0)).await?;
+    let pool = Patch::Merge(json!({ "spec": { "template": { "spec": { "nodeSelector": { "pool": "team-pool" } } } } }));
+    api.patch(NAME, &PatchParams { field_manager: Some("team-tool".into()), ..PatchParams::default() }, &pool).await?;
+
+    let mut item = deployment(0);
+    item["spec"]["template"]["spec"]["nodeSelector"] = json!({ "kubernetes.io/os": "linux" });
+    let (report, _) = planned(&world, "std", &class(&item), &["--check"]).await?;
+    let field = ".spec.template.spec.nodeSelector";
+    let expected = json!([{ "object": "Deployment web", "field": field, "manager": "team-tool", "namespaces": [world.name("pay")] }]);
+    ensure!(report["overwritten"] == expected, "{report}");
+
+    let file = tempfile::NamedTempFile::new()?;
+    let manifest = json!({
+        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": world.name("std") }, "spec": class(&item),
+    });
+    std::fs::write(&file, manifest.to_string())?;
+    let arguments = ["plan", "--check", "--fail-on=removals", "-f", file.path().to_str().context("a path")?];
+    let (code, text) =
+        crate::namespaces::plan::nsclass(world.cp, &nsclass_testkit::Identity::Admin, &arguments).await?;
+    ensure!(code == 0 && !text.contains("team-pool"), "{code}: {text}");
+    says(&text, &["Passed, if no team needs its overwritten values", &format!("{field} of \"team-tool\"")])
+}
+
+#[tokio::test]
+async fn c80_a_failing_object_is_planned_if_its_settings_change_and_not_otherwise() -> Result<()> {
+    let frozen = |value: &str| {
+        let mut item = config_map(NAME, &json!({ "k": value }));
+        item["immutable"] = json!(true);
+        item
+    };
+    let (world, _) = adopted("c80-failing", CONFIG_MAP, &frozen("one")).await?;
+    let mut spec = class(&frozen("two"));
+    world.class("std", spec.clone()).await?;
+    world.not_ready("pay", "ImmutableField").await?;
+
+    let (report, changes) = planned(&world, "std", &spec, &["--check"]).await?;
+    ensure!(changes.is_empty(), "{report}");
+
+    spec["immutable"] = json!("Recreate");
+    let (report, _) = planned(&world, "std", &spec, &["--check"]).await?;
+    ensure!(report["groups"][0]["changes"][0]["recreated"] == true, "{report}");
     Ok(())
 }
 

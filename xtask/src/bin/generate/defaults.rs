@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::tree::GeneratedFile;
 
-const MODULE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../testkit/control-plane/kubernetes");
+pub(crate) const MODULE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../testkit/control-plane/kubernetes");
 
 pub(crate) fn table() -> Result<Vec<GeneratedFile>> {
     let mut go = Command::new("go");

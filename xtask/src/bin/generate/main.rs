@@ -11,6 +11,7 @@ mod guide;
 mod lock;
 mod markdown;
 mod monitoring;
+mod newer_fields;
 mod reference;
 mod schemas;
 mod tree;
@@ -50,6 +51,7 @@ const GENERATORS: &[Generator] = &[
     Generator { dir: "docs", files: guide::pages },
     Generator { dir: "docs/reference", files: reference::pages },
     Generator { dir: "manifests/src/live", files: defaults::table },
+    Generator { dir: "shared/src/class/schema", files: newer_fields::list },
 ];
 
 /// Writes the generated files of this repository.

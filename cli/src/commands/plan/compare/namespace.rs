@@ -265,6 +265,16 @@ impl Comparison<'_> {
                 && next.item(new, after, object).is_some_and(recreates)
         };
 
+        // Only such an item gives namespaces one object with different names.
+        let variable_name = |item: &CompiledItem<'_>| {
+            let name = item.leaves().iter().find(|leaf| leaf.path.to_string() == "metadata.name")?;
+            item.holders().next().is_none().then(|| format!("{} {}", item.gvk().kind, name.template))
+        };
+        let has_variable_names =
+            new.class().is_some_and(|class| class.items().iter().any(|item| variable_name(item).is_some()));
+        let item_title =
+            |object| if has_variable_names { next.item(new, after, object).and_then(variable_name) } else { None };
+
         let old_manifests = self.now.manifests([old, new], before);
         let new_manifests = self.next.manifests([new, old], after);
         let describe = |(object, change)| Change {
@@ -274,6 +284,7 @@ impl Comparison<'_> {
                 .filter(|decision| decision.fate().leaves())
                 .map(|decision| decision.reason()),
             may_be_recreated: may_be_recreated(object, change),
+            item: item_title(object),
             ..self.describe(object, &after.name_any(), change, &old_manifests, &new_manifests)
         };
         changes.into_iter().map(describe).collect()
@@ -313,6 +324,8 @@ impl Comparison<'_> {
             recreated: false,
             possibly_recreated: false,
             may_be_recreated: false,
+            item: None,
+            values: Vec::new(),
             is_edited_copy: action == Action::Update && change.is_copy(),
         }
     }
@@ -362,8 +375,8 @@ fn is_caused(object: &ObjectIdentity, then: &Simulation<'_>, anyway: &Simulation
     then.changes.get(object) != anyway.changes.get(object) || may_unblock(object, then, anyway)
 }
 
-/// A simulation assumes that each creation succeeds. But if the object exists, only a class that adopts writes it. And
-/// the first grants wait while a guardrail is refused, so an edit of that guardrail can bring them (class.md C50).
+/// A simulation assumes that each write succeeds. But one that fails today can succeed with other settings. If an object
+/// exists, only a class that adopts writes it. And the first grants wait while a guardrail is refused, so an edit of that guardrail can bring them (class.md C50).
 fn may_unblock(object: &ObjectIdentity, then: &Simulation<'_>, anyway: &Simulation<'_>) -> bool {
     let is_missing = |object: &ObjectIdentity, rank: Rank| {
         Rank::of(&object.group, &object.kind) == rank
@@ -376,7 +389,10 @@ fn may_unblock(object: &ObjectIdentity, then: &Simulation<'_>, anyway: &Simulati
         }
     }
 
-    then.creates_or_adopts(object) && !anyway.creates_or_adopts(object)
+    let settings = |simulation: &Simulation<'_>| simulation.desired(object).map(|desired| desired.settings);
+    let gets_another_try =
+        then.changes.contains_key(object) && settings(then) != settings(anyway) && anyway.fails_today(object);
+    gets_another_try || (then.creates_or_adopts(object) && !anyway.creates_or_adopts(object))
 }
 
 /// The objects whose removal is held back in `then`, but not `anyway`.

@@ -89,7 +89,7 @@ pub(crate) struct Change {
     /// Whether `--check` has found that the object is deleted and created again.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) recreated: bool,
-    /// Whether `--check` cannot rule that out, because the edit drops a field that another manager holds too.
+    /// Whether `--check` cannot rule that out, because the API server has not judged the whole of an edit with two writes.
     #[serde(rename = "possiblyRecreated", skip_serializing_if = "std::ops::Not::not")]
     pub(crate) possibly_recreated: bool,
     /// Whether its item or its class allows that, with `immutable: Recreate`.
@@ -97,6 +97,12 @@ pub(crate) struct Change {
     pub(crate) may_be_recreated: bool,
     #[serde(skip)]
     pub(crate) is_edited_copy: bool,
+    /// Kind and name as its item has them, if the name has a variable.
+    #[serde(skip)]
+    pub(crate) item: Option<String>,
+    /// If this stands for the changes of several namespaces: a line for each value that differs between them.
+    #[serde(skip)]
+    pub(crate) values: Vec<String>,
 }
 
 impl Change {

@@ -171,10 +171,10 @@ fn removals(report: &Report) -> Vec<String> {
     causes
 }
 
-/// The losses begin with those of the network, whose lines call an opening an opening.
+/// Certain losses come first. `report.losses` begins with those of the network, whose lines call an opening an opening.
 fn losses(report: &Report) -> Vec<String> {
     let of_network = report.network.iter().filter(|finding| finding.loss().is_some());
-    let mut causes: Vec<String> = of_network.map(Finding::line).collect();
-    causes.extend(report.losses.iter().skip(causes.len()).cloned());
-    causes
+    let (possible, certain): (Vec<&Finding>, Vec<&Finding>) = of_network.partition(|finding| finding.may_be_cut());
+    let others = report.losses.iter().skip(possible.len() + certain.len()).cloned();
+    certain.into_iter().map(Finding::line).chain(others).chain(possible.into_iter().map(Finding::line)).collect()
 }

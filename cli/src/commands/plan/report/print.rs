@@ -8,7 +8,7 @@ use std::{
 
 use nsclass_shared::text::{counted, few, first_few};
 
-use super::{Adoption, Asked, DEFAULT_SETTINGS, Group, Outcome, Report, Verdict, summary};
+use super::{Adoption, Asked, DEFAULT_SETTINGS, Group, Outcome, Report, Verdict, summary, variants};
 use crate::{
     commands::plan::findings::{
         effect::{Change, EarlierRevision, Effect},
@@ -28,24 +28,25 @@ const MAX_MARKDOWN_BYTES: usize = 60_000;
 /// The report for people. In Markdown, differences are in code blocks. Unless it has `all`, a large one is shortened.
 pub(crate) fn readable(report: &Report, markdown: bool, all: bool, out: &Output) -> String {
     if all {
-        return with_groups(report, markdown, usize::MAX, out);
+        return with_groups(report, &report.groups, markdown, usize::MAX, out);
     }
 
+    let groups = variants::joined(&report.groups);
     for most_groups in (0..=MAX_GROUPS).rev() {
-        let text = with_groups(report, markdown, most_groups, out);
+        let text = with_groups(report, &groups, markdown, most_groups, out);
         if !markdown || text.len() <= MAX_MARKDOWN_BYTES {
             return text;
         }
     }
 
     // Without groups there is no code block, so the text can end after any line.
-    let text = with_groups(report, markdown, 0, out);
+    let text = with_groups(report, &groups, markdown, 0, out);
     let end = text.as_bytes()[..MAX_MARKDOWN_BYTES].iter().rposition(|byte| *byte == b'\n').unwrap_or_default();
     format!("{}\n\nThe rest does not fit into a comment. To see it, add --all.", &text[..end])
 }
 
 /// The report with so many of the largest groups.
-fn with_groups(report: &Report, markdown: bool, most_groups: usize, out: &Output) -> String {
+fn with_groups(report: &Report, groups: &[Group], markdown: bool, most_groups: usize, out: &Output) -> String {
     let text = if markdown { escape::markdown } else { escape::one_line };
     let shows_all = most_groups == usize::MAX;
     let most_entries = if shows_all { usize::MAX } else { MAX_ENTRIES };
@@ -56,12 +57,12 @@ fn with_groups(report: &Report, markdown: bool, most_groups: usize, out: &Output
     if let Some(files) = &report.from_files {
         lines.push(format!("This plan is from files, for {}. It has read no cluster.\n", namespaces(files.namespaces)));
     }
-    if report.groups.len() > most_groups.min(MAX_GROUPS) {
+    if groups.len() > most_groups.min(MAX_GROUPS) {
         lines.push(layout.section("Summary", &summary::by_object(report, text)));
     }
 
     lines.extend(layout.findings(report));
-    lines.extend(layout.groups(report, most_groups));
+    lines.extend(layout.groups(groups, most_groups));
     lines.extend(layout.blocked_items(report));
     lines.extend(conclusion(report, &layout));
     lines.join("\n")
@@ -118,7 +119,7 @@ impl Layout<'_> {
         for (title, entries) in [
             ("Pod Security", summary::fallen_levels(report).map(|line| text(&line)).collect()),
             ("Limits", summary::lost_limits(report).map(|line| text(&line)).collect()),
-            ("Access", summary::access(report, text)),
+            ("Access", summary::access(report, self.most_entries == usize::MAX, text)),
             ("Permissions", summary::all_permissions(report, text)),
         ] {
             if !entries.is_empty() {
@@ -129,15 +130,15 @@ impl Layout<'_> {
     }
 
     /// The changes in the largest groups, by class, and a line about the other groups.
-    fn groups(&self, report: &Report, most_groups: usize) -> Vec<String> {
-        let mut by_size: Vec<&Group> = report.groups.iter().collect();
+    fn groups(&self, all_groups: &[Group], most_groups: usize) -> Vec<String> {
+        let mut by_size: Vec<&Group> = all_groups.iter().collect();
         by_size.sort_by_key(|group| Reverse(group.namespaces.len()));
         let hidden = by_size.split_off(most_groups.min(by_size.len()));
         let is_shown = |group: &Group| hidden.is_empty() || by_size.iter().any(|shown| ptr::eq(*shown, group));
 
         let text = self.text;
         let mut lines = Vec::new();
-        for groups in report.groups.chunk_by(|a, b| a.effect.class == b.effect.class) {
+        for groups in all_groups.chunk_by(|a, b| a.effect.class == b.effect.class) {
             let shown_groups: Vec<&Group> = groups.iter().filter(|group| is_shown(group)).collect();
             if shown_groups.is_empty() {
                 continue;
@@ -235,7 +236,10 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
 
     lines += &not_checked;
     if lines.is_empty() && !passed.is_empty() {
-        let clauses = first_few(report.conditions_of_verdict().map(|condition| text(&condition.clause)), ", and if ");
+        let mut clauses: Vec<String> =
+            report.conditions_of_verdict().map(|condition| text(&condition.clause)).collect();
+        clauses.dedup();
+        let clauses = first_few(clauses, ", and if ");
         lines = if clauses.is_empty() {
             line(Style::Good, "Passed", &passed.join(", "))
         } else {
@@ -368,13 +372,17 @@ impl<'a> ChangeList<'a> {
         }
 
         for change in changes {
-            if change.diff.is_empty() {
+            if change.diff.is_empty() && change.values.is_empty() {
                 lines.push(format!("{bullet}{}", phrase(change, text)));
             } else if self.shown.contains(change) {
                 lines.push(format!("{bullet}{}, as above", phrase(change, text)));
             } else {
                 lines.push(format!("{bullet}{}", phrase(change, text)));
-                lines.extend(self.layout.diff(&change.diff));
+                if !change.diff.is_empty() {
+                    lines.extend(self.layout.diff(&change.diff));
+                }
+                let indent = if markdown { "  - " } else { "    " };
+                lines.extend(change.values.iter().map(|values| format!("{indent}{}", text(values))));
                 self.shown.insert(change);
             }
         }

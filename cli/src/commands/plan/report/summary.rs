@@ -5,7 +5,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use nsclass_shared::text::{counted, few, first_few};
+use nsclass_shared::text::{and_more, counted, few, first_few};
 
 use super::{Group, Permissions, Report};
 use crate::{
@@ -19,6 +19,8 @@ use crate::{
 
 /// The most verbs and resources in a sentence. JSON has all of them under `permissions`.
 const MAX_PERMISSION_WORDS: usize = 30;
+/// The most values of one field in a line, or subjects of one role.
+const MAX_VALUES: usize = 5;
 
 /// The name of a changed object, for people.
 pub(crate) fn object(change: &Change) -> &str {
@@ -67,11 +69,36 @@ pub(crate) fn by_object(report: &Report, text: fn(&str) -> String) -> Vec<String
     lines
 }
 
-/// Gains and losses take turns, the widest first, so that a shortened list has both.
-pub(crate) fn access(report: &Report, text: fn(&str) -> String) -> Vec<String> {
-    let mut entries: Vec<&Access> = report.access.iter().collect();
-    entries.sort_by_key(|access| (access.shift.change, Reverse(access.namespaces.len())));
-    let gain_count = entries.partition_point(|access| access.shift.change == Direction::Gains);
+/// Gains and losses take turns, the widest first, so that a shortened list has both. Unless `all` are wanted, the subjects
+/// that get or lose one role in a few namespaces each share a line.
+pub(crate) fn access(report: &Report, all: bool, text: fn(&str) -> String) -> Vec<String> {
+    let mut by_role = BTreeMap::<_, Vec<&Access>>::new();
+    for access in &report.access {
+        by_role
+            .entry((access.shift.change, &access.shift.grant.role, access.shift.until_rollout))
+            .or_default()
+            .push(access);
+    }
+
+    let mut entries = Vec::new();
+    for ((change, ..), of_role) in by_role {
+        let namespaces: BTreeSet<&String> = of_role.iter().flat_map(|access| &access.namespaces).collect();
+        let is_narrow =
+            |access: &&Access| !access.namespaces.is_empty() && access.namespaces.len() * 2 < namespaces.len();
+        let (narrow, mut single): (Vec<_>, Vec<_>) = of_role.into_iter().partition(is_narrow);
+        if all || narrow.len() <= MAX_VALUES {
+            single.extend(narrow);
+        } else {
+            entries.push((change, Reverse(namespaces.len()), None, shifts_of_one_role(&narrow, text)));
+        }
+        entries.extend(
+            single
+                .into_iter()
+                .map(|access| (change, Reverse(access.namespaces.len()), Some(&access.shift), shift(access, text))),
+        );
+    }
+    entries.sort();
+    let gain_count = entries.partition_point(|(change, ..)| *change == Direction::Gains);
 
     // Sort by the rank that an entry has among the gains, or among the losses.
     let mut entries: Vec<_> = entries.into_iter().enumerate().collect();
@@ -81,8 +108,31 @@ pub(crate) fn access(report: &Report, text: fn(&str) -> String) -> Vec<String> {
         let [subject, role, object] = [&grant.subject, &grant.role, object].map(|words| text(words));
         format!("{subject} keeps {role} in {}, through {object}, which is no longer managed", places(namespaces))
     });
-    let shifts = entries.into_iter().map(|(_, access)| shift(access, text));
+    let shifts = entries.into_iter().map(|(_, (.., line))| line);
     shifts.chain(lost_on_resume(report, text)).chain(left_behind).collect()
+}
+
+fn shifts_of_one_role(shifts: &[&Access], text: fn(&str) -> String) -> String {
+    let Shift { change, grant, until_rollout } = &shifts[0].shift;
+    let verb = if *change == Direction::Gains { "gain" } else { "lose" };
+    let until = if *until_rollout { ", until the rollout arrives" } else { "" };
+    let subjects =
+        shifts.iter().map(|access| (access.shift.grant.subject.as_str(), Vec::from_iter(&access.namespaces))).collect();
+    text(&format!("{} subjects {verb} {}{until}: {}", shifts.len(), grant.role, rarest_first(subjects, str::to_owned)))
+}
+
+/// Some values with their namespaces. The most common one comes last, also if others are left out.
+pub(super) fn rarest_first(values: BTreeMap<&str, Vec<&String>>, words: impl Fn(&str) -> String) -> String {
+    let mut values = Vec::from_iter(values);
+    values.sort_by_key(|(_, namespaces)| namespaces.len());
+    let hidden = values.len().saturating_sub(MAX_VALUES);
+    if hidden > 0 {
+        values.drain(MAX_VALUES - 1..values.len() - 1);
+    }
+
+    let shown: Vec<String> =
+        values.iter().map(|(value, namespaces)| format!("{} in {}", words(value), places(namespaces))).collect();
+    format!("{}{}", shown.join("; "), and_more(hidden))
 }
 
 pub(crate) fn shift(access: &Access, text: fn(&str) -> String) -> String {
@@ -221,7 +271,7 @@ fn recreations(report: &Report) -> impl Iterator<Item = String> {
     objects.into_iter().map(|((is_uncertain, object), namespaces)| {
         let places = places(&namespaces);
         if is_uncertain {
-            let cause = "a dry run cannot remove a field that another manager holds too, and it may be immutable";
+            let cause = "the removal of a field could not be tried, and that field may be immutable";
             return format!("{object} may be deleted and created again in {places}, because {cause}");
         }
         format!("{object} is deleted and created again in {places}, because an immutable field changes")

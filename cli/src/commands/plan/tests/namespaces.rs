@@ -42,11 +42,14 @@ fn c86_a_plan_counts_the_selected_namespaces_that_have_another_class() {
 fn c86_a_large_plan_begins_with_a_summary_and_fits_a_comment() {
     let labels = |index: usize| json!({ "nsclass.io/name": "team", "team": format!("t{}", index.max(5)) });
     let namespaces = (0..30).map(|index| namespace(&format!("ns-{index}"), &labels(index))).collect();
-    let team = |text: &str| {
-        let lines =
-            (0..100).map(|line| (format!("k{line}"), json!(format!("{{{{ .Namespace.Labels.team }}}} {text}"))));
-        class("team", &json!({ "resources": [map("about", &lines.collect())] }))
+    // Each team has an item with other keys, so that no two groups can be joined.
+    let item = |team: usize, text: &str| {
+        let mut item = map("about", &(0..100).map(|line| (format!("k{line}-{team}"), json!(text))).collect());
+        item["metadata"]["annotations"] = json!({ "nsclass.io/when": format!("team=t{team}") });
+        item
     };
+    let team =
+        |text: &str| class("team", &json!({ "resources": (5..30).map(|team| item(team, text)).collect::<Vec<_>>() }));
     let report = Cluster::settled(&[team(&"a".repeat(200))], namespaces).plan(&edit(team("b")));
     let print = |markdown, all| print::readable(&report, markdown, all, &Output::stdout(Color::Never));
     let short = print(false, false);
@@ -145,4 +148,35 @@ fn c50_c80_a_plan_says_what_the_first_roles_wait_for() {
     let said = text(&cluster.plan(&edit(class("team", &json!({ "resources": [quota, admins] })))));
     let wait = "roles and role bindings wait until the namespace has ResourceQuota few, or nsclass.io/except makes that an exception";
     assert!(said.contains(wait), "{said}");
+}
+
+/// Thirty teams, of which the last has another port.
+fn teams_with_inputs() -> Vec<nsclass_shared::scope::WatchedNamespace> {
+    let labels = |index: usize| {
+        let port = if index == 39 { "5432" } else { "8080" };
+        json!({ "nsclass.io/name": "team", "var.nsclass.io/team": format!("t{index}"), "var.nsclass.io/port": port })
+    };
+    (10..40).map(|index| namespace(&format!("ns-{index}"), &labels(index))).collect()
+}
+
+#[test]
+fn c86_an_edit_is_shown_once_with_its_differing_values_the_rarest_first() {
+    let inputs = json!({ "team": { "required": true }, "port": { "default": "8080" } });
+    let team = |items: &[serde_json::Value]| class("team", &json!({ "inputs": inputs, "resources": items }));
+    let old = map("old", &json!({ "of": "{{ .Inputs.team }} {{ .Inputs.port }}" }));
+    let subjects =
+        json!([{ "kind": "Group", "name": "{{ .Inputs.team }}-devs" }, { "kind": "Group", "name": "auditors" }]);
+    let viewers = json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "{{ .Inputs.team }}-view" },
+        "roleRef": { "kind": "ClusterRole", "name": "view" }, "subjects": subjects,
+    });
+    let metrics = map("metrics", &json!({ "owner": "{{ .Inputs.team }}", "port": "p{{ .Inputs.port }}", "same": "a" }));
+
+    let cluster = Cluster::settled(&[team(std::slice::from_ref(&old))], teams_with_inputs());
+    let report = cluster.plan(&edit(team(&[old, metrics, viewers])));
+    assert_eq!(report.groups.len(), 30, "JSON keeps each group");
+    insta::assert_snapshot!(print::readable(&report, false, false, &Output::stdout(Color::Never)), @"");
+
+    let all = print::readable(&report, false, true, &Output::stdout(Color::Never));
+    assert_eq!((all.matches("port: p8080").count(), all.matches("-devs gains").count()), (29, 30));
 }

@@ -23,7 +23,7 @@ use nsclass_shared::{
 };
 use serde_json::{Value, json};
 
-use super::dry_runs::{Server, outcome};
+use super::{dry_runs::Server, writes::outcome};
 use crate::{
     applier::{Applier, Handover},
     cluster::{CHECKED_AT_ONCE, with_managers},

@@ -15,7 +15,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::Host,
-    api_error::{Action, ApiError, Asked},
+    api_error::Action,
     class::schema::Schemas,
     identity::ObjectIdentity,
     names::SOURCE_VERSION_ANNOTATION,
@@ -23,20 +23,23 @@ use nsclass_shared::{
     reconcile::namespace::{
         Cause, Desired, LiveObject, ObjectRef, Outcome, Refusal, Step, Write, is_read_whole, is_role_binding,
     },
-    runtime::{ServedKinds, sentence, try_to_create},
+    runtime::{ServedKinds, try_to_create},
     scope::WatchedNamespace,
     text::first_few,
 };
 use serde_json::{Value, json};
 
-use super::{rights::Controller, writes};
+use super::{
+    rights::Controller,
+    writes::{self, outcome, refused},
+};
 use crate::{
     cluster::{CHECKED_AT_ONCE, with_managers},
     commands::plan::{
         change::{Cluster, Edit},
         compare::namespace::is_always_replaced,
         findings::effect::Effect,
-        report::{self, Group, Report, summary::places},
+        report::{self, Group, Report},
     },
     output::progress,
     preview::{
@@ -134,24 +137,14 @@ pub(crate) async fn ask(
 
     let not_asked = report.groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
     report.check = Some(report::Asked { asked: asked.clone(), not_asked });
-    report.notes.extend(fields_left_behind(&answers));
-    report.notes.extend(unchecked_copies(report));
-    split_groups(report, answers, &namespaces);
-}
-
-/// The notes about fields that an edit drops, and that other managers keep.
-fn fields_left_behind(answers: &HashMap<String, DryRuns>) -> Vec<String> {
-    let mut found = BTreeMap::<_, BTreeSet<&String>>::new();
-    for (namespace, answer) in answers {
-        for (object, shared) in &answer.shared {
-            if let Some(warning) = &shared.warning {
-                found.entry((object.readable(), warning)).or_default().insert(namespace);
-            }
-        }
+    let findings = answers
+        .iter()
+        .flat_map(|(name, answer)| answer.shared.iter().map(move |(object, found)| (name, object, found)));
+    writes::report(report, findings);
+    if let Some(words) = unchecked_copies(report) {
+        report.depend_on(writes::unchecked(words));
     }
-    let note =
-        |((object, warning), namespaces)| format!("{object} in {}: {warning}", places(&Vec::from_iter(namespaces)));
-    found.into_iter().map(note).collect()
+    split_groups(report, answers, &namespaces);
 }
 
 /// The note for edited copies. The plan does not read their data, so it cannot try them.
@@ -252,7 +245,7 @@ impl Server {
         match tried.map_or_else(|error| outcome(&error, Action::Create, &object, &resource), |()| Outcome::Done) {
             Outcome::Refused(Refusal { reason: Reason::Forbidden, .. }) => {
                 let warning = "it is not checked whether it can be created again, because you may not create it";
-                shared.borrow_mut().entry(object.identity).or_default().warning = Some(warning.to_owned());
+                shared.borrow_mut().entry(object.identity).or_default().unknown = Some(warning.to_owned());
                 None
             }
             outcome => Some(outcome),
@@ -292,24 +285,18 @@ impl Server {
             Err(outcome) => return Some(outcome),
         };
 
-        let action = write.action();
-        let (answer, findings) = writes::dry_run(&self.client, &api, &object.identity, write).await;
-        if action == Action::Update {
+        let mut findings = writes::Findings::default();
+        let target = writes::Target { client: &self.client, api, resource, object };
+        let is_update = write.action() == Action::Update;
+        let (outcome, error) = target.dry_run(write, &mut findings).await;
+        if is_update {
             shared_by_object.borrow_mut().insert(object.identity.clone(), findings);
         }
 
-        Some(match answer {
-            Ok(applied) => {
-                Outcome::Applied { uid: applied.uid().unwrap_or_default(), fields: String::new(), extended: false }
-            }
-            // The API server does not have the new CRD yet. The fields of the item are checked against the file.
-            Err(kube::Error::Api(status))
-                if self.new_schemas.has(&object.gvk()) && status.message.contains("field not declared in schema") =>
-            {
-                return None;
-            }
-            Err(error) => outcome(&error, action, object, &resource),
-        })
+        // The API server does not have the new CRD yet. The fields of the item are checked against the file.
+        let is_of_new_schema = self.new_schemas.has(&object.gvk())
+            && error.is_some_and(|error| error.message.contains("field not declared in schema"));
+        (!is_of_new_schema).then_some(outcome)
     }
 
     async fn patch(&self, object: &ObjectRef, patch: &Value) -> Outcome {
@@ -353,21 +340,4 @@ impl Server {
         };
         Ok((api, resource))
     }
-}
-
-pub(crate) fn outcome(error: &kube::Error, action: Action, object: &ObjectRef, resource: &ApiResource) -> Outcome {
-    match error {
-        kube::Error::Api(status) => {
-            ApiError::of(status, &Asked { action, object: &object.identity, resource: &resource.plural })
-                .outcome(action)
-        }
-        other => refused(other),
-    }
-}
-
-fn refused(error: &kube::Error) -> Outcome {
-    Outcome::Refused(Refusal {
-        reason: Reason::ApplyFailed,
-        message: format!("the request failed: {}", sentence(error)),
-    })
 }

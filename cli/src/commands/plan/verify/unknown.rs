@@ -69,7 +69,10 @@ pub(super) fn add_to(report: &mut Report, input: &Input, sides: &Sides, next: &C
         report.network_not_checked.clear();
     } else if report.network_changes.concerns_others_than(&input.cluster.new_namespaces()) {
         let gap = "the network is checked only in part: the files lack the DNS pods and the policies of teams";
-        report.notes.push(gap.to_owned());
+        // A new label alone changes no traffic that the files know of.
+        if !report.network.is_empty() {
+            report.notes.push(gap.to_owned());
+        }
         report.network_not_checked.push(gap.to_owned());
     }
 

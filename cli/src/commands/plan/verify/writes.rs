@@ -1,55 +1,196 @@
-//! Sends the [`Write`] of one object as a dry run.
-//!
-//! The operator can send a patch before its apply (class.md C148). A dry run cannot chain two writes, so it judges the
-//! manifest together with fields that the real edit removes.
+//! Sends the [`Write`] of one object as dry runs, and reports what only they can show.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use clap::ValueEnum;
 use kube::{
-    Api, Client,
-    api::{DynamicObject, PatchParams},
+    Api, Client, ResourceExt,
+    api::{ApiResource, DynamicObject, PatchParams},
+    core::Status,
 };
-use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::Write};
+use nsclass_shared::{
+    api_error::{Action, ApiError, Asked},
+    identity::ObjectIdentity,
+    reason::Reason,
+    reconcile::namespace::{ObjectRef, Outcome, Refusal, Write},
+    runtime::sentence,
+    text::few,
+};
 use serde_json::{Value, json};
 
-use crate::{cluster::with_managers, pages::ignore_not_found};
+use crate::{
+    cluster::with_managers,
+    commands::plan::report::{
+        Overwritten, Report,
+        fail_on::{Condition, FailOn},
+        summary::places,
+    },
+    pages::ignore_not_found,
+};
+
+/// The most fields of one object in a sentence. JSON has all.
+const MAX_FIELDS: usize = 10;
 
 /// What the plan reports about the write of one object.
 #[derive(Default)]
 pub(super) struct Findings {
-    /// Names the dropped fields that stay, or says why they are unknown.
+    /// Names the fields that do not follow the edit.
     pub(super) warning: Option<String>,
-    /// Whether the dry run keeps a field that the edit drops, so that it cannot show whether that field is immutable.
+    /// What the dry runs cannot know, and why.
+    pub(super) unknown: Option<String>,
+    /// Whether the dry runs keep a field that the edit drops, so that they cannot show whether it is immutable.
     pub(super) hides_a_removal: bool,
+    /// Manager and path of each value of others that changes or goes.
+    overwritten: BTreeSet<(String, String)>,
 }
 
-/// Returns the object as the API server would store it.
-pub(super) async fn dry_run(
-    client: &Client,
-    api: &Api<DynamicObject>,
-    object: &ObjectIdentity,
-    mut write: Write<'_>,
-) -> (kube::Result<DynamicObject>, Findings) {
-    let mut findings = Findings::default();
-    let mut live = Value::Null;
-    if write.needs_object() {
-        match ignore_not_found(with_managers(client, api, &object.name).await) {
-            Ok(stored) => live = json!(stored),
-            Err(error) => {
-                findings.warning = Some(format!("it is not checked whether a removed field stays: {error:#}"))
+/// The object that is written.
+pub(super) struct Target<'a> {
+    pub(super) client: &'a Client,
+    pub(super) api: Api<DynamicObject>,
+    pub(super) resource: ApiResource,
+    pub(super) object: &'a ObjectRef,
+}
+
+impl Target<'_> {
+    /// Returns the outcome of the write, and the response of the API server if that is an error.
+    pub(super) async fn dry_run(
+        &self,
+        mut write: Write<'_>,
+        findings: &mut Findings,
+    ) -> (Outcome, Option<Box<Status>>) {
+        let name = &self.object.identity.name;
+        let action = write.action();
+        let send = async |(params, patch)| self.api.patch(name, &PatchParams { dry_run: true, ..params }, &patch).await;
+        let outcome_of = |error: &kube::Error| outcome(error, action, self.object, &self.resource);
+
+        let mut live = Value::Null;
+        if action == Action::Update {
+            match ignore_not_found(with_managers(self.client, &self.api, name).await) {
+                Ok(stored) => live = json!(stored),
+                Err(error) => findings.unknown = Some(format!("what others have set in it is not checked: {error:#}")),
             }
         }
-        // If the object is gone or replaced, the apply says so.
-        if write.prepare(&live).is_ok() {
-            findings = Findings { warning: write.warning(), hides_a_removal: write.hides_a_removal() };
+
+        loop {
+            if write.needs_object()
+                && findings.unknown.is_none()
+                && let Err(outcome) = write.prepare(&live)
+            {
+                return (outcome, None);
+            }
+            while let Some(patch) = write.next_patch() {
+                if let Err(error) = send(patch).await
+                    && let Err(outcome) = write.after_refused_patch(outcome_of(&error))
+                {
+                    return (outcome, None);
+                }
+            }
+
+            let mut answer = send(write.apply_without_patch()).await;
+            if let Some(whole_edit) = write.whole_edit(&live, status_of(&answer)) {
+                let whole_answer = send(whole_edit).await;
+                let is_judged =
+                    whole_answer.is_ok() || status_of(&whole_answer).is_some_and(|status| status.code < 500);
+                findings.hides_a_removal = !is_judged && write.hides_a_removal();
+                if is_judged {
+                    answer = whole_answer;
+                }
+            }
+
+            let outcome = match &answer {
+                Ok(result) => {
+                    findings.warning = write.warning();
+                    findings.overwritten = Write::overwritten(&live, &json!(result));
+                    Outcome::Applied { uid: result.uid().unwrap_or_default(), fields: String::new(), extended: false }
+                }
+                Err(error) => outcome_of(error),
+            };
+            if let Some(outcome) = write.after_apply(outcome, status_of(&answer)) {
+                return (outcome, status_of(&answer).cloned().map(Box::new));
+            }
+        }
+    }
+}
+
+pub(crate) fn outcome(error: &kube::Error, action: Action, object: &ObjectRef, resource: &ApiResource) -> Outcome {
+    match error {
+        kube::Error::Api(status) => {
+            ApiError::of(status, &Asked { action, object: &object.identity, resource: &resource.plural })
+                .outcome(action)
+        }
+        other => refused(other),
+    }
+}
+
+pub(super) fn refused(error: &kube::Error) -> Outcome {
+    Outcome::Refused(Refusal {
+        reason: Reason::ApplyFailed,
+        message: format!("the request failed: {}", sentence(error)),
+    })
+}
+
+fn status_of(answer: &kube::Result<DynamicObject>) -> Option<&Status> {
+    if let Err(kube::Error::Api(status)) = answer { Some(status) } else { None }
+}
+
+/// Adds the findings of each namespace and object to the report. None of them changes an exit code.
+pub(super) fn report<'a>(
+    report: &mut Report,
+    all: impl Iterator<Item = (&'a String, &'a ObjectIdentity, &'a Findings)>,
+) {
+    let mut warnings = BTreeMap::<_, BTreeSet<&String>>::new();
+    let mut unknown = BTreeMap::<_, BTreeSet<&String>>::new();
+    let mut overwritten = BTreeMap::<_, BTreeSet<&String>>::new();
+    for (namespace, object, findings) in all {
+        for (words, found) in [(&findings.warning, &mut warnings), (&findings.unknown, &mut unknown)] {
+            if let Some(words) = words {
+                found.entry((object.readable(), words)).or_default().insert(namespace);
+            }
+        }
+        for (manager, field) in &findings.overwritten {
+            overwritten.entry((object.readable(), field, manager)).or_default().insert(namespace);
         }
     }
 
-    let send = async |(params, patch)| api.patch(&object.name, &PatchParams { dry_run: true, ..params }, &patch).await;
-    let mut answer = send(write.apply_without_patches()).await;
-
-    if let Err(kube::Error::Api(error)) = &answer
-        && let Some(whole_edit) = write.whole_edit(&live, Some(error))
-    {
-        answer = send(whole_edit).await;
+    let in_words =
+        |((object, words), namespaces)| format!("{object} in {}: {words}", places(&Vec::from_iter(namespaces)));
+    report.notes.extend(warnings.into_iter().map(in_words));
+    for words in unknown.into_iter().map(in_words) {
+        report.depend_on(unchecked(words));
     }
-    (answer, findings)
+
+    for ((object, field, manager), namespaces) in overwritten {
+        let namespaces = namespaces.into_iter().cloned().collect();
+        report.overwritten.push(Overwritten { object, field: field.clone(), manager: manager.clone(), namespaces });
+    }
+    let conditions: Vec<Condition> =
+        report.overwritten.chunk_by(|a, b| a.object == b.object).map(lost_values).collect();
+    for condition in conditions {
+        report.depend_on(condition);
+    }
+}
+
+/// The assumption for a write that the dry runs cannot judge.
+pub(super) fn unchecked(words: String) -> Condition {
+    Condition {
+        checks: &[FailOn::Blocked, FailOn::Removals],
+        clause: "the writes without a full dry run work".to_owned(),
+        words,
+    }
+}
+
+fn lost_values(fields: &[Overwritten]) -> Condition {
+    let describe = |Overwritten { field, manager, namespaces, .. }: &Overwritten| {
+        format!("{field} of {manager:?} in {}", places(namespaces))
+    };
+    Condition {
+        checks: FailOn::value_variants(),
+        clause: "no team needs its overwritten values".to_owned(),
+        words: format!(
+            "{} loses what others have set: {}",
+            fields[0].object,
+            few(fields.iter().map(describe), MAX_FIELDS, "; ")
+        ),
+    }
 }

@@ -335,10 +335,16 @@ fn item_facts(
     };
 
     let inputs = |object: &RenderedObject| {
-        let keys = class.items().iter().find(|item| *item.item_ref() == object.item)?.input_keys();
+        let mut keys = Vec::from_iter(class.items().iter().find(|item| *item.item_ref() == object.item)?.input_keys());
         if keys.is_empty() {
             return None;
         }
+        // A message names only a few, and an empty key is the likeliest cause, and then a missing one.
+        keys.sort_by_key(|key| match lookups.annotations.get(key).or(target.labels.get(key)) {
+            Some(value) if value.is_empty() => 0,
+            None => 1,
+            Some(_) => 2,
+        });
         Some((object.identity.clone()?, first_few(keys, ", ")))
     };
 

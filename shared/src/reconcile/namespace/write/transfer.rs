@@ -10,6 +10,7 @@
 mod displaced;
 mod dropped;
 mod entries;
+mod losses;
 mod parts;
 mod result;
 mod strategy;
@@ -21,7 +22,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use crate::{
-    reconcile::namespace::{fields::merge_patch, marks},
+    reconcile::namespace::{
+        fields::{beside, merge_patch},
+        marks,
+    },
     text::{few, first_few},
 };
 use entries::{Entries, HeldField};
@@ -181,6 +185,18 @@ impl Transfer {
             holders(&self.left_out).map(|holders| format!("a value of the class is not set, because {holders}"));
         kept.into_iter().chain(left_out).reduce(|first, second| format!("{first}; {second}"))
     }
+}
+
+/// The manager and the path of each value of others that differs in `result`.
+pub(super) fn overwritten(live: &Value, result: &Value) -> BTreeSet<(String, String)> {
+    losses::find(live, result).into_iter().map(|field| (field.manager.clone(), field.readable())).collect()
+}
+
+/// Whether others have added content to the object.
+pub(super) fn has_additions(live: &Value) -> bool {
+    let ours = our_fields(live);
+    Entries::even_without_ours(live)
+        .is_some_and(|entries| entries.others_at(&[]).any(|(_, theirs)| beside(theirs, &ours).is_some()))
 }
 
 /// `"helm" holds .data.a, .data.b`, for each manager.

@@ -136,6 +136,10 @@ impl Finding {
         if self.is_opening() { format!("opening: {}", self.message) } else { self.message.clone() }
     }
 
+    pub(crate) fn may_be_cut(&self) -> bool {
+        self.statement.severity == Severity::MayBeCut
+    }
+
     pub(crate) fn is_cut(&self) -> bool {
         self.statement.severity == Severity::Cut
     }

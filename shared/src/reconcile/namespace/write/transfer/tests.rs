@@ -359,6 +359,21 @@ fn c148_the_whole_edit_keeps_the_elements_of_a_team_in_its_lists() {
     assert_eq!(patch["env"], json!([variable("MINE", "1"), variable("A", "2"), variable("NEW", "2")]));
 }
 
+#[test]
+fn c80_a_value_is_overwritten_if_it_changes_and_only_another_manager_holds_it() {
+    let content = json!({
+        "nodeSelector": { "pool": "team" }, "image": "one", "replicas": 3,
+        "containers": [{ "name": "side", "env": [{ "name": "MINE", "value": "secret" }] }],
+    });
+    let theirs = updated(&["nodeSelector", "image", "replicas", "containers/side=/env/MINE=/value"]);
+    let object = live(content, &[ours(&["image", "containers/side=/."]), theirs]);
+
+    let result = json!({ "nodeSelector": { "os": "linux" }, "image": "two", "replicas": 3 });
+    let fields: Vec<_> =
+        overwritten(&object, &result).into_iter().map(|(manager, field)| format!("{manager} {field}")).collect();
+    assert_eq!(fields, [r#"velero .containers[name="side"].env"#, "velero .nodeSelector"]);
+}
+
 /// Keys of maps, some of them nested.
 const KEYS: [&str; 6] = ["data/a", "data/b", "spec/x/a", "spec/x/b", "spec/y/z/a", "size"];
 

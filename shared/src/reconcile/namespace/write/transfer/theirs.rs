@@ -40,7 +40,7 @@ pub(super) fn divide(entries: &mut Entries<'_>, live: &Value, manifest: &Value, 
 }
 
 /// An apply of `stringData` overwrites keys of `data`, but leaves them in our entry.
-fn give_string_data(entries: &mut Entries<'_>, manifest: &Value) {
+pub(super) fn give_string_data(entries: &mut Entries<'_>, manifest: &Value) {
     if manifest["kind"] != "Secret" {
         return;
     }
@@ -87,7 +87,7 @@ impl Walk<'_, '_> {
 }
 
 /// Our labels and annotations are never another manager's, although a restore writes them.
-fn is_mark(path: &[String]) -> bool {
+pub(super) fn is_mark(path: &[String]) -> bool {
     matches!(path, [metadata, _, key] if metadata == "f:metadata" && key.starts_with(&format!("f:{DOMAIN}/")))
 }
 

@@ -1,0 +1,47 @@
+//! What a [`Write`] is as dry runs (class.md C80). These cannot build on each other, so the apply does not see the patch
+//! before it.
+
+use std::collections::BTreeSet;
+
+use kube::core::{Status, params::PatchParams};
+use serde_json::Value;
+
+use super::{Request, Write, custom, transfer, trial};
+use crate::reconcile::namespace::marks;
+
+impl Write<'_> {
+    /// The apply for a dry run. It forces if only the patch ends its conflicts.
+    pub fn apply_without_patch(&self) -> Request {
+        let (params, apply) = self.apply();
+        let patch_ends_conflicts = self.transfer.patch().is_some() && self.transfer.ends_all_conflicts();
+        (PatchParams { force: self.force || patch_ends_conflicts, ..params }, apply)
+    }
+
+    /// One request with the result of all writes to the object `live`, if the apply alone does not show that result.
+    /// `error` is the response to the dry run of the apply.
+    pub fn whole_edit(&self, live: &Value, error: Option<&Status>) -> Option<Request> {
+        let needs_a_patch = match error {
+            Some(error) if custom::is_about_a_version(error) => true,
+            // Conflicts and mistakes in the form of a manifest have another code, and no patch changes them.
+            Some(error) if error.code != 422 => return None,
+            _ => self.transfer.patch().is_some(),
+        };
+
+        let is_replaced_afterwards = marks::is_made_exact(self.manifest) && transfer::has_additions(live);
+        if is_replaced_afterwards && (needs_a_patch || error.is_none()) {
+            return Some(Self::correction(self.object, self.manifest, live, true));
+        }
+        (self.was_read && needs_a_patch).then(|| trial(&self.transfer.whole_edit(live, &self.body)))
+    }
+
+    /// Whether the edit drops a field that the apply alone would keep.
+    pub fn hides_a_removal(&self) -> bool {
+        self.transfer.moves_dropped_fields()
+    }
+
+    /// The values of `live` that differ in `result`, and that another manager holds and we do not. Each has the name of that
+    /// manager, and then its path.
+    pub fn overwritten(live: &Value, result: &Value) -> BTreeSet<(String, String)> {
+        transfer::overwritten(live, result)
+    }
+}

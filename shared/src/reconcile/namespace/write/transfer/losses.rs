@@ -1,0 +1,50 @@
+//! Finds the values of other managers that a write changes or removes (class.md C80).
+
+use serde_json::Value;
+
+use super::{
+    entries::{Entries, Entry, HeldField, below, children},
+    theirs::{give_string_data, is_empty, is_mark},
+};
+use crate::reconcile::namespace::{live::fields::PathStep, marks};
+
+/// The fields that differ between `live` and `result`, and that another manager holds and we do not.
+pub(super) fn find(live: &Value, result: &Value) -> Vec<HeldField> {
+    let Some(mut entries) = Entries::even_without_ours(live) else { return Vec::new() };
+    if !marks::is_repaired(live) {
+        give_string_data(&mut entries, live);
+    }
+
+    let mut search = Search { ours: &entries.ours, found: Vec::new() };
+    for (entry, fields) in entries.others_at(&[]) {
+        search.compare(entry, &[], fields, live, result);
+    }
+    search.found
+}
+
+struct Search<'a> {
+    ours: &'a Entry,
+    found: Vec<HeldField>,
+}
+
+impl Search<'_> {
+    fn compare(&mut self, entry: &Entry, parent: &[String], fields: &Value, live: &Value, result: &Value) {
+        for (key, fields) in children(fields) {
+            let step = PathStep::parse(key);
+            let Some(before) = step.of(live).filter(|before| !is_empty(before)) else { continue };
+            let after = step.of(result).unwrap_or(&Value::Null);
+            let path = below(parent, key);
+            if before == after || is_mark(&path) || path == ["f:status"] {
+                continue;
+            }
+
+            let is_ours = self.ours.at(&path).is_some();
+            if children(fields).next().is_some() && (is_ours || !after.is_null()) {
+                self.compare(entry, &path, fields, before, after);
+            } else if !is_ours {
+                // The step to an element of a set is its value.
+                self.found.push(entry.holding(if matches!(step, PathStep::Item(_)) { parent } else { &path }));
+            }
+        }
+    }
+}
