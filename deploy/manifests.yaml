@@ -10,11 +10,11 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: nsclass-controller
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
@@ -22,7 +22,7 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: nsclass
-      app.kubernetes.io/instance: nsclass
+      app.kubernetes.io/instance: "nsclass"
       app.kubernetes.io/component: controller
   policyTypes: [Ingress]
   ingress:
@@ -35,11 +35,11 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: nsclass-webhook
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
@@ -47,7 +47,7 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: nsclass
-      app.kubernetes.io/instance: nsclass
+      app.kubernetes.io/instance: "nsclass"
       app.kubernetes.io/component: webhook
   policyTypes: [Ingress]
   ingress:
@@ -62,11 +62,11 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: nsclass-controller
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
@@ -77,7 +77,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: nsclass
-      app.kubernetes.io/instance: nsclass
+      app.kubernetes.io/instance: "nsclass"
       app.kubernetes.io/component: controller
 ---
 # Source: nsclass/templates/disruption.yaml
@@ -85,11 +85,11 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: nsclass-webhook
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
@@ -100,7 +100,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: nsclass
-      app.kubernetes.io/instance: nsclass
+      app.kubernetes.io/instance: "nsclass"
       app.kubernetes.io/component: webhook
 ---
 # Source: nsclass/templates/controller/rbac.yaml
@@ -108,11 +108,11 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: nsclass-controller
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 ---
@@ -121,11 +121,11 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: nsclass-webhook
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 ---
@@ -134,17 +134,17 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: nsclass-config
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
-    instance: default
-    operatorNamespace: nsclass-system
+    instance: "default"
+    operatorNamespace: "nsclass-system"
     controller:
       workers: 32
       periodicPassSeconds: 600
@@ -195,11 +195,11 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: nsclass-webhook-configuration
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 data:
@@ -2694,7 +2694,7 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
@@ -2711,7 +2711,7 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
@@ -2734,7 +2734,7 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
@@ -2751,12 +2751,12 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
-- { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
+- { kind: ServiceAccount, namespace: "nsclass-system", name: nsclass-controller }
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2766,12 +2766,12 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
-- { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
+- { kind: ServiceAccount, namespace: "nsclass-system", name: nsclass-controller }
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2781,23 +2781,23 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
-- { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-webhook }
+- { kind: ServiceAccount, namespace: "nsclass-system", name: nsclass-webhook }
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: nsclass-controller
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
@@ -2822,7 +2822,7 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
@@ -2834,11 +2834,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: nsclass-webhook
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 rules:
@@ -2849,16 +2849,16 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: nsclass-controller
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
-- { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
+- { kind: ServiceAccount, namespace: "nsclass-system", name: nsclass-controller }
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2869,28 +2869,28 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
-- { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
+- { kind: ServiceAccount, namespace: "nsclass-system", name: nsclass-controller }
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: nsclass-webhook
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
-- { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-webhook }
+- { kind: ServiceAccount, namespace: "nsclass-system", name: nsclass-webhook }
 ---
 # Source: nsclass/templates/metrics/services.yaml
 # The port has metrics and /debug/scope.
@@ -2898,11 +2898,11 @@ apiVersion: v1
 kind: Service
 metadata:
   name: nsclass-controller-metrics
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
@@ -2912,7 +2912,7 @@ spec:
   - { name: admin, port: 8080, targetPort: admin }
   selector:
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/component: controller
   # Also scrape pods that are not ready.
   publishNotReadyAddresses: true
@@ -2923,11 +2923,11 @@ apiVersion: v1
 kind: Service
 metadata:
   name: nsclass-webhook-metrics
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
@@ -2937,7 +2937,7 @@ spec:
   - { name: admin, port: 8080, targetPort: admin }
   selector:
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/component: webhook
   # Also scrape pods that are not ready.
   publishNotReadyAddresses: true
@@ -2947,11 +2947,11 @@ apiVersion: v1
 kind: Service
 metadata:
   name: nsclass-webhook
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
@@ -2961,7 +2961,7 @@ spec:
   - { name: admission, port: 443, targetPort: admission }
   selector:
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/component: webhook
 ---
 # Source: nsclass/templates/controller/deployment.yaml
@@ -2969,11 +2969,11 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: nsclass-controller
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
@@ -2982,7 +2982,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: nsclass
-      app.kubernetes.io/instance: nsclass
+      app.kubernetes.io/instance: "nsclass"
       app.kubernetes.io/component: controller
   strategy:
     type: RollingUpdate
@@ -2997,7 +2997,7 @@ spec:
         # Tells the next upgrade that the policy nsclass-marks can leave other objects alone.
         nsclass.io/requires-managed-label: "true"
         # Restarts pods for settings that need it. Other changes take effect without a restart.
-        checksum/restart: ff77aeb2ddaeb131bb8994708cd2694178c92be462af14c593809a0422ff3bcd
+        checksum/restart: b07bb9b47c419dd6858a8964b9668f2d963f7ab8b757ef03ba7e7b8a61d2c21a
     spec:
       serviceAccountName: nsclass-controller
       # Current reconciles can take 25 s.
@@ -3068,11 +3068,11 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: nsclass-webhook
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
@@ -3081,7 +3081,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: nsclass
-      app.kubernetes.io/instance: nsclass
+      app.kubernetes.io/instance: "nsclass"
       app.kubernetes.io/component: webhook
   strategy:
     type: RollingUpdate
@@ -3094,7 +3094,7 @@ spec:
         app.kubernetes.io/name: nsclass
       annotations:
         # Restarts pods for settings that need it. Other changes take effect without a restart.
-        checksum/restart: 226d89fc6c02586938018659e0a352c90b9e0601870f7ce373482d0c9d3683cc
+        checksum/restart: 09bf58b1d108ccd450e030c612677639dad5dc84ea098cc39e75ad87783028b9
     spec:
       serviceAccountName: nsclass-webhook
       # Time to accept requests for a while and then close connections.
@@ -3166,7 +3166,7 @@ spec:
       - name: pair
         # Not optional, so that the pod starts as soon as the leader has created the Secret, and not only when the
         # kubelet checks the volume again.
-        secret: { secretName: nsclass-webhook-tls }
+        secret: { secretName: "nsclass-webhook-tls" }
 ---
 # Source: nsclass/templates/controller/flow-schema.yaml
 apiVersion: flowcontrol.apiserver.k8s.io/v1
@@ -3176,7 +3176,7 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 spec:
@@ -3201,11 +3201,11 @@ apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:
   name: nsclass-controller-default
-  namespace: nsclass-system
+  namespace: "nsclass-system"
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 ---
@@ -3789,7 +3789,7 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 spec:
@@ -3993,7 +3993,7 @@ metadata:
   labels:
     helm.sh/chart: nsclass-0.13.0
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/instance: "nsclass"
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
 spec:

@@ -20,7 +20,7 @@ use nsclass_shared::{
 };
 
 use crate::output::{print_warning, progress};
-pub(crate) use documents::{Document, parse};
+pub(crate) use documents::{Document, drop_empty_fields, parse};
 pub(crate) use namespace::namespace_mistakes;
 
 /// The largest file, in MiB.

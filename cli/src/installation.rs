@@ -1,14 +1,16 @@
 //! Finds an installation of the operator.
 
-use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::{Api, Client, ResourceExt, api::ListParams};
-use nsclass_shared::config::Config;
+use nsclass_shared::{config::Config, names::installation_label};
+
+use crate::pages;
 
 /// The key of the configuration in its `ConfigMap`.
 const CONFIG_KEY: &str = "nsclass.yaml";
 
 /// The flags that name an installation.
-#[derive(Debug, Clone, clap::Args)]
+#[derive(Debug, Clone, PartialEq, Eq, clap::Args)]
 pub(crate) struct Installation {
     /// The instance of the operator
     #[arg(long, env = "NSCLASS_INSTANCE", value_name = "NAME", default_value = "default")]
@@ -19,6 +21,21 @@ pub(crate) struct Installation {
 }
 
 impl Installation {
+    /// Those whose controller has ever led. Tenants can forge a Lease or a configuration, but not the label by which
+    /// these are found.
+    pub(crate) async fn all(client: &Client) -> anyhow::Result<Vec<Self>> {
+        let api = Api::<Namespace>::all(client.clone());
+        let prefix = installation_label("");
+        let mut all = Vec::new();
+        for namespace in pages::served(async |page| api.list_metadata(&page).await).await? {
+            let instances = namespace.labels().keys().filter_map(|key| key.strip_prefix(&prefix));
+            all.extend(
+                instances.map(|name| Self { instance: name.to_owned(), operator_namespace: namespace.name_any() }),
+            );
+        }
+        Ok(all)
+    }
+
     /// Its configuration, and the `ConfigMap` that holds it.
     pub(crate) async fn configuration(&self, client: &Client) -> kube::Result<Option<(Config, ConfigMap)>> {
         Ok(self.own_configurations(client).await?.into_iter().next())

@@ -5,17 +5,75 @@ use std::time::Duration;
 use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
 use kube::{Api, Client};
-use nsclass_shared::{names::controller_lease, runtime::GetIfExists};
+use nsclass_shared::{
+    lease::RefusedWatch,
+    names::controller_lease,
+    runtime::{GetIfExists, sentence},
+};
 
-use crate::installation::Installation;
+use crate::{escape::one_line, installation::Installation, output::print_warning};
+
+const NO_LEADER: &str = "no controller leads, so nothing is applied or repaired";
 
 /// The longest wait for a renewal.
 const MAX_WAIT_FOR_RENEWAL: Duration = Duration::from_secs(5);
 
-/// Says that no controller leads, if the Lease exists, and has expired or has no holder. Nothing if one leads, or if
-/// that is unknown.
-pub(crate) async fn absence(client: &Client, installation: &Installation) -> Option<String> {
-    if let Ok(Leadership::Lapsed(words)) = leadership(client, installation).await { Some(words) } else { None }
+/// Asks whether a controller leads, again and again.
+pub(crate) struct LeaderProbe<'a> {
+    client: &'a Client,
+    installation: &'a Installation,
+    /// The result of the search for another installation, which runs once.
+    may_lead_elsewhere: Option<bool>,
+}
+
+impl<'a> LeaderProbe<'a> {
+    pub(crate) fn new(client: &'a Client, installation: &'a Installation) -> Self {
+        Self { client, installation, may_lead_elsewhere: None }
+    }
+
+    /// Says that no controller leads. Nothing if one leads, or if that is unknown.
+    pub(crate) async fn absence(&mut self) -> Option<String> {
+        match leadership(self.client, self.installation).await {
+            Ok(Leadership::Lapsed(words)) => Some(words),
+            Ok(Leadership::NoLease) if !self.may_lead_elsewhere().await => {
+                Some(format!("{NO_LEADER}: there is no {}; run nsclass check", title(self.installation)))
+            }
+            _ => None,
+        }
+    }
+
+    /// Warns if the user has probably named the wrong installation.
+    async fn may_lead_elsewhere(&mut self) -> bool {
+        if let Some(known) = self.may_lead_elsewhere {
+            return known;
+        }
+        let advice = match first_with_leader(self.client).await {
+            Ok(found) => found.map(|Installation { instance, operator_namespace: namespace }| {
+                format!("a controller leads elsewhere; pass --instance {instance} --operator-namespace {namespace}")
+            }),
+            Err(error) => Some(format!(
+                "it is unknown whether a controller leads elsewhere ({}); pass --instance and --operator-namespace",
+                one_line(&sentence(error.as_ref()))
+            )),
+        };
+        if let Some(advice) = &advice {
+            print_warning(&format!("there is no {}, and {advice}", title(self.installation)));
+        }
+        *self.may_lead_elsewhere.insert(advice.is_some())
+    }
+}
+
+async fn first_with_leader(client: &Client) -> anyhow::Result<Option<Installation>> {
+    for installation in Installation::all(client).await? {
+        if matches!(leadership(client, &installation).await?, Leadership::Held) {
+            return Ok(Some(installation));
+        }
+    }
+    Ok(None)
+}
+
+fn title(Installation { instance, operator_namespace: namespace }: &Installation) -> String {
+    format!("Lease {namespace}/{}", controller_lease(instance))
 }
 
 pub(crate) enum Leadership {
@@ -31,6 +89,10 @@ pub(crate) async fn leadership(client: &Client, installation: &Installation) -> 
     let name = controller_lease(instance);
 
     let Some(lease) = leases.get_if_exists(&name).await? else { return Ok(Leadership::NoLease) };
+    if let Some(refused) = RefusedWatch::of(&lease) {
+        let cause = one_line(&refused.to_string());
+        return Ok(Leadership::Lapsed(format!("nothing is applied or repaired: {cause}; run nsclass check")));
+    }
     let first = lease.spec.unwrap_or_default();
     let Some(state) = lapse(&first, Timestamp::now()) else { return Ok(Leadership::Held) };
 
@@ -41,9 +103,7 @@ pub(crate) async fn leadership(client: &Client, installation: &Installation) -> 
             return Ok(Leadership::Held);
         }
     }
-    Ok(Leadership::Lapsed(format!(
-        "no controller leads, so nothing is applied or repaired: Lease {namespace}/{name} {state}; run nsclass check"
-    )))
+    Ok(Leadership::Lapsed(format!("{NO_LEADER}: {} {state}; run nsclass check", title(installation))))
 }
 
 fn holder(lease: &LeaseSpec) -> Option<&str> {

@@ -18,6 +18,7 @@ mod guard;
 mod identity;
 mod lease_api;
 mod metrics;
+mod refusals;
 mod require_leader;
 mod standing;
 
@@ -37,6 +38,7 @@ pub use identity::identity;
 pub use lease_api::{LeaseApi, WallClock};
 use lease_api::{LeaseError, LeaseEvent};
 pub use metrics::LeaderMetrics;
+pub(crate) use refusals::Refusals;
 pub use require_leader::RequireLeader;
 pub use standing::{Standing, State};
 

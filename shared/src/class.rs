@@ -23,6 +23,7 @@ pub mod keys;
 mod leaves;
 pub(crate) mod list;
 mod metadata;
+pub mod missing;
 mod namespace_metadata;
 mod object_name;
 mod optional;

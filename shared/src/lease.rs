@@ -23,8 +23,10 @@
 
 mod elector;
 mod record;
+mod refused_watch;
 mod timing;
 
 pub use elector::{Action, Elector, Lost, WriteResult};
 pub use record::{Record, Write};
+pub use refused_watch::RefusedWatch;
 pub use timing::{LONGEST_LEASE, Moment, Timing};

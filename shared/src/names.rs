@@ -225,3 +225,6 @@ pub const REPORTING_CONTROLLER: &str = "nsclass.io/controller";
 /// Annotation on the Lease: the instance is released, so there is no leader and nothing is written (class.md C46). Its
 /// value is the time of the release, for users.
 pub const RELEASED_ANNOTATION: &str = "nsclass.io/released";
+
+/// Annotation on the Lease: the API server keeps refusing a watch of the leader (scope.md S45).
+pub const REFUSED_WATCH_ANNOTATION: &str = "nsclass.io/refused-watch";

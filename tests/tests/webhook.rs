@@ -7,6 +7,7 @@ mod items;
 mod namespaces;
 mod process;
 mod raw;
+mod selectors;
 mod sizes;
 mod unauthenticated;
 mod writeback;

@@ -8,6 +8,7 @@ mod includes;
 mod items;
 mod revisions;
 mod schemas;
+mod selectors;
 mod state;
 mod stored;
 
@@ -148,6 +149,7 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
                 // An unreadable class is refused without checking permissions.
                 Err(unreadable) => return Ok(Answer::of_findings(vec![state::unreadable(unreadable)])),
             }
+            findings.extend(selectors::check(request, old.as_ref(), &new));
             match includes::new_self_include(&request.name, old.as_ref(), &new) {
                 Some(error) => findings.push(error),
                 None => findings.extend(self.include_warnings(&request.name, &new)),

@@ -7,12 +7,13 @@ use k8s_openapi::{
 use kube::{Api, ResourceExt};
 use nsclass_shared::{
     api::{crds, lacking},
+    lease::RefusedWatch,
     names::{RELEASED_ANNOTATION, controller_lease, writeback_lease},
     runtime::GetIfExists,
 };
 
 use super::{Subject, failure::Failure, report::Outcome, wait::until};
-use crate::installation::Installation;
+use crate::{escape::one_line, installation::Installation};
 
 impl Subject<'_> {
     pub(crate) async fn definitions_are_current(&self) -> Result<Outcome> {
@@ -90,6 +91,10 @@ impl Subject<'_> {
                     "install the chart, or set the correct ones with --instance and --operator-namespace",
                 ));
             };
+
+            if let Some(refused) = RefusedWatch::of(&lease) {
+                return Ok(Err(one_line(&refused.to_string())));
+            }
 
             let version = lease.resource_version().unwrap_or_default();
             let holder = lease.spec.and_then(|spec| spec.holder_identity).filter(|holder| !holder.is_empty());

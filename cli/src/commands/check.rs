@@ -1,6 +1,7 @@
 //! `nsclass check`: checks a cluster before or after an install, and changes nothing. `nsclass smoke` begins with some
 //! of these checks.
 
+mod instances;
 mod leftovers;
 mod policies;
 mod rights;
@@ -33,8 +34,8 @@ and those of the controller and the webhook, that a controller leads, that the A
 and the webhook's certificate. If write-back has its own Deployment, it checks that too.
 
 It warns of managed objects whose namespace no longer exists or has no binding, which a restore can bring back, \
-and of namespaces that have left the scope. It fails if some have left and the scope selects none, or if the \
-configuration is invalid.
+and of namespaces that have left the scope. It fails if some have left and the scope selects none, if the \
+configuration is invalid, or if another instance has another policy.
 
 It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
 
@@ -110,6 +111,9 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
         report.add(Ok(Outcome::Warning(note)))?;
     }
     report.add(subject.scope_has_namespaces().await)?;
+    if let Some(outcome) = subject.instances_agree(&config).await {
+        report.add(outcome)?;
+    }
     report.add(subject.controller_has_rights(&config, chart).await)?;
     report.add(subject.webhook_has_rights(&config, chart).await)?;
     if let Some(account) = &writer {

@@ -107,7 +107,9 @@ async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
         .is_some_and(|binding| !binding.spec.instance.is_empty() && binding.spec.instance != installation.instance);
 
     let mut explanation = seen.explain(&classes, &mut reader);
-    if !is_of_other_instance && let Some(absence) = leader::absence(&reader.client, installation).await {
+    if !is_of_other_instance
+        && let Some(absence) = leader::LeaderProbe::new(&reader.client, installation).absence().await
+    {
         explanation.notes.insert(0, absence);
     }
     if let Some(class) = explanation.class_name.as_ref()

@@ -197,6 +197,8 @@ async fn against_cluster(request: &Request<'_>, check: Option<Check>) -> Result<
 
     let mut reader = Reader::new(connect().await?);
     let mut input = read::cluster::read(request, &files, &mut reader).await?;
+    files.require_no_emptied_selector(&input.cluster.classes)?;
+    reader.notes.extend(files.notes_on_missing_values());
     let server = verify::cluster::server(check, &files, &reader, &input).await;
     if request.adopt {
         let found = verify::adopt::find(&server, &input.cluster, &input.edit, &input.environment).await?;
@@ -227,7 +229,9 @@ async fn against_cluster(request: &Request<'_>, check: Option<Check>) -> Result<
 
 fn from_files(request: &Request<'_>) -> Result<Report> {
     let base = read::base::read(request)?;
+    base.sides.new.require_no_emptied_selector(&base.input.cluster.classes)?;
     let (mut report, next) = compare::in_any_order(&base.input, &base.sides.new)?;
+    report.notes.extend(base.sides.new.notes_on_missing_values());
     verify::files::verify(&mut report, request, &base, &next);
     Ok(report)
 }

@@ -111,8 +111,9 @@ impl Evidence<'_> {
             return None;
         }
 
+        let action = if found.live.is_ok() { "overwrite it with the item" } else { "get it from the class again" };
         let remark = format!(
-            "it was {what}, and stays so because of drift: Ignore. To get it from the class again, add {}/{} to the \
+            "it was {what}, and stays so because of drift: Ignore. To {action}, add {}/{} to the \
              annotation {EXCEPT_ANNOTATION} of the namespace, and then remove it there",
             identity.kind, identity.name
         );

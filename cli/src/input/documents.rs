@@ -12,7 +12,7 @@ use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_manifests::yaml::{self, ErrorKind, File, Node, Reader, ValueErrorKind};
 use nsclass_shared::{
     api::crds,
-    class::template::helm_block,
+    class::{finding::Finding, missing, template::helm_block},
     names::{GROUP, NAMESPACE_NAME_LABEL},
     scope::WatchedNamespace,
     validity::is_dns_label,
@@ -30,6 +30,8 @@ const MAX_GROWTH: usize = 16 << 20;
 #[derive(Clone, Debug)]
 pub(crate) struct Document {
     pub(crate) value: Value,
+    /// The errors and notes about the fields of a class that have no value. `value` lacks those fields.
+    pub(crate) missing_values: Vec<Finding>,
     source: Arc<DocumentText>,
     /// The steps from the root of the source to this object, such as `items` and `2`. Empty unless it is in a List.
     steps_from_root: Vec<String>,
@@ -73,7 +75,7 @@ pub(crate) fn parse(file: &str, text: &str) -> Result<Vec<Document>> {
                 "{}: the aliases of this file expand too far; use fewer",
                 source.at(1)
             );
-            Document { value, source: source.clone(), steps_from_root: Vec::new() }.add_to(&mut documents);
+            Document::new(value, &source, Vec::new()).add_to(&mut documents);
         }
 
         lines_before += part.matches('\n').count();
@@ -117,7 +119,7 @@ fn end_of_yaml_document(text: &str) -> usize {
 }
 
 /// The API server drops the fields of a class that have no value. It keeps those within lists, and so within items.
-fn drop_empty_fields(value: &mut Value) {
+pub(crate) fn drop_empty_fields(value: &mut Value) {
     if let Some(fields) = value.as_object_mut() {
         fields.retain(|_, field| !field.is_null());
         fields.values_mut().for_each(drop_empty_fields);
@@ -214,6 +216,10 @@ impl DocumentText {
 }
 
 impl Document {
+    fn new(value: Value, source: &Arc<DocumentText>, steps_from_root: Vec<String>) -> Self {
+        Self { value, missing_values: Vec::new(), source: source.clone(), steps_from_root }
+    }
+
     /// Adds this object, or its items if it is a List. An empty document adds nothing.
     fn add_to(mut self, all: &mut Vec<Self>) {
         if self.value.is_null() {
@@ -228,6 +234,7 @@ impl Document {
             return;
         }
         if kind == "NamespaceClass" {
+            self.missing_values = missing::check(&self.value["spec"]);
             drop_empty_fields(&mut self.value);
         }
         all.push(self);
@@ -245,7 +252,7 @@ impl Document {
             }
             let mut steps_from_root = self.steps_from_root.clone();
             steps_from_root.extend(["items".to_owned(), index.to_string()]);
-            Self { value, source: self.source.clone(), steps_from_root }.add_to(all);
+            Self::new(value, &self.source, steps_from_root).add_to(all);
         }
     }
 
@@ -357,6 +364,11 @@ impl Document {
     /// Puts file, line and class before an error in a field of this class.
     pub(crate) fn locate_field(&self, class: &str, error: &FieldError) -> String {
         format!("{}: NamespaceClass {class}: {error}", self.place(&error.path))
+    }
+
+    /// The same for a finding about this class.
+    pub(crate) fn locate_finding(&self, class: &str, finding: &Finding) -> String {
+        format!("{}: NamespaceClass {class}: {finding}", self.place(&finding.path))
     }
 
     /// The same for an error from the catalog of classes. Its released type keeps errors only as text, whose first word

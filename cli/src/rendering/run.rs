@@ -130,6 +130,14 @@ impl<'a> Run<'a> {
         let mut refusals = schema::errors(&document.value);
         let mut checked = None;
         if self.only_class.is_none_or(|only| only == name) {
+            for finding in &document.missing_values {
+                let text = document.locate_finding(name, finding);
+                if finding.is_error() {
+                    self.error(&text);
+                } else {
+                    self.note(&text);
+                }
+            }
             match self.compose(name, document) {
                 Ok(class) => checked = Some(self.validate(class)),
                 // Prefer the errors of the schema, because they name the field.

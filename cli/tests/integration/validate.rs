@@ -189,7 +189,7 @@ fn c124_every_example_and_every_class_of_the_guide_is_valid() {
     // The guide says that custom kinds and objects in other namespaces need these two flags.
     let kinds = "probes example.com/v1 true Probe\nappprojects argoproj.io/v1alpha1 true AppProject\n\
         certificates cert-manager.io/v1 true Certificate\nciliumnetworkpolicies cilium.io/v2 true CiliumNetworkPolicy\n\
-        kustomizations kustomize.toolkit.fluxcd.io/v1 true Kustomization\n";
+        kustomizations kustomize.toolkit.fluxcd.io/v1 true Kustomization\nprometheusrules monitoring.coreos.com/v1 true PrometheusRule\n";
     for (name, class) in &all {
         let permit = class.lines().find_map(|line| line.split_once("policy.permit: ")).map_or("[]", |it| it.1);
         let (mut text, config) = (class.clone(), format!("policy: {{ permit: {permit} }}"));
@@ -277,4 +277,34 @@ fn c124_a_list_with_only_optional_elements_gets_a_warning_if_the_item_can_fail_w
     assert!(validate(&custom("")).1.contains(remedy));
     let (_, said) = validate(&custom("nsclass.io/allow-empty: 'spec.containers[0].env'"));
     assert!(!said.contains("every element") && !said.contains("error"), "{said}");
+}
+
+#[test]
+fn c152_a_selector_that_an_unset_variable_has_widened_fails_the_check_and_the_plan() {
+    let class = |selector: &str| CLASS.replace("  includes:\n", &format!("  namespaceSelector: {selector}\n"));
+    let [narrow, unset, emptied, all] = [
+        "{ matchLabels: { var.nsclass.io/env: dev } }",
+        "{ matchLabels: { var.nsclass.io/env: } }",
+        "{ matchLabels: {} }",
+        "{}",
+    ]
+    .map(class);
+    let files = [("narrow.yaml", &*narrow), ("unset.yaml", &unset), ("emptied.yaml", &emptied), ("all.yaml", &all)];
+
+    let null = "error: unset.yaml:6: NamespaceClass team: spec.namespaceSelector.matchLabels[var.nsclass.io/env]: has no value";
+    for (arguments, code, words) in [
+        ("validate -f unset.yaml", 1, null),
+        ("plan --base narrow.yaml -f unset.yaml", 2, null),
+        (
+            "validate -f emptied.yaml",
+            0,
+            "note: emptied.yaml:6: NamespaceClass team: spec.namespaceSelector.matchLabels: is empty",
+        ),
+        ("plan --base narrow.yaml -f emptied.yaml", 2, "to select every namespace, write namespaceSelector: {}"),
+        ("plan --base narrow.yaml -f all.yaml", 0, ""),
+        ("plan --base unset.yaml -f narrow.yaml", 0, ""),
+    ] {
+        let (actual, said) = nsclass(&files, arguments);
+        assert!(actual == code && said.contains(words), "{arguments}: {actual}: {said}");
+    }
 }

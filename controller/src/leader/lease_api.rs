@@ -23,6 +23,7 @@ use nsclass_shared::{
 use serde_json::json;
 use thiserror::Error;
 
+use super::Refusals;
 use crate::api::requests::is_definitely_absent;
 
 /// The clock for the times in the Lease. These times are informational; no decision depends on them.
@@ -35,6 +36,8 @@ pub struct LeaseApi {
     namespace: String,
     name: String,
     wall: WallClock,
+    /// Each renewal reports them.
+    refusals: Option<Refusals>,
 }
 
 /// Why a request for the Lease failed.
@@ -95,6 +98,7 @@ impl LeaseApi {
             namespace: namespace.to_owned(),
             name: name.to_owned(),
             wall: Arc::new(Timestamp::now),
+            refusals: None,
         }
     }
 
@@ -102,6 +106,11 @@ impl LeaseApi {
     #[must_use]
     pub fn with_wall_clock(self, wall: WallClock) -> Self {
         Self { wall, ..self }
+    }
+
+    /// Says in an annotation while a watch of the holder keeps being refused.
+    pub(crate) fn reporting(self, refusals: Refusals) -> Self {
+        Self { refusals: Some(refusals), ..self }
     }
 
     /// Reads the Lease. Returns `None` only if the API server says that it does not exist.
@@ -148,6 +157,11 @@ impl LeaseApi {
                 if write.holder.is_none() {
                     // A merge patch removes a field only if its value is an explicit `null`.
                     patch["spec"]["holderIdentity"] = serde_json::Value::Null;
+                }
+                if let Some(refusals) = &self.refusals {
+                    let refused = write.holder.as_ref().and_then(|holder| refusals.lasting(holder));
+                    let text = refused.map(|refused| json!(refused).to_string());
+                    patch["metadata"]["annotations"] = json!({ names::REFUSED_WATCH_ANNOTATION: text });
                 }
                 let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };
                 self.api.patch(&self.name, &params, &Patch::Merge(&patch)).await

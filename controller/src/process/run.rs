@@ -23,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     certs, claims,
     class::class_reconcile,
-    leader::{Candidate, LeaderGuard, LeaseApi, Standing, connect::connect, identity},
+    leader::{Candidate, LeaderGuard, LeaseApi, Refusals, Standing, connect::connect, identity},
     licence,
     licence::usage,
     metrics::{ControllerMetrics, Metrics},
@@ -98,6 +98,8 @@ async fn start(
     let workers = settings.config.controller.workers;
     let config = &settings.config;
     let lease = LeaseApi::new(clients.lease, &config.operator_namespace, &names::controller_lease(&config.instance));
+    let refusals = Refusals::default();
+    let lease = lease.reporting(refusals.clone());
     let timing = settings.config.leader_election.timing();
 
     let class_writer = Writer::<DynamicObject>::new(ApiResource::erase::<NamespaceClass>(&()));
@@ -130,8 +132,8 @@ async fn start(
         let context = context.clone();
         changes.follow(move |change| scope::on_change(&context, change), shutdown.clone())
     });
-    tasks.spawn("watch namespaces", scope_task.run(client, shutdown.clone()));
-    let timelines = watch_own_kinds(&context, class_writer, tasks, shutdown);
+    tasks.spawn("watch namespaces", scope_task.run(refusals.client_for("namespaces", &client), shutdown.clone()));
+    let timelines = watch_own_kinds(&context, class_writer, &refusals, tasks, shutdown);
     tasks.spawn("follow configuration", {
         let config = context.settings().config.clone();
         let metrics = context.metrics().reloads.clone();
@@ -195,6 +197,7 @@ fn new_context(
 fn watch_own_kinds(
     context: &Arc<Context>,
     class_writer: Writer<DynamicObject>,
+    refusals: &Refusals,
     tasks: &mut Supervisor,
     shutdown: &CancellationToken,
 ) -> [Timeline; 2] {
@@ -217,7 +220,8 @@ fn watch_own_kinds(
     let [class_timeline, binding_timeline] = timelines.clone();
     tasks.spawn("watch classes", {
         let resource = ApiResource::erase::<NamespaceClass>(&());
-        let stream = watch_cluster(Api::<DynamicObject>::all_with(client.clone(), &resource), config());
+        let api = Api::<DynamicObject>::all_with(refusals.client_for("namespaceclasses", &client), &resource);
+        let stream = watch_cluster(api, config());
         let mut watch = ClassWatch::default();
         let on_event = move |context: &Context, event| {
             class_timeline.note(&event);
@@ -228,7 +232,8 @@ fn watch_own_kinds(
     });
 
     tasks.spawn("watch bindings", {
-        let stream = watch_cluster(Api::<Guarded>::all(client.clone()), config());
+        let stream =
+            watch_cluster(Api::<Guarded>::all(refusals.client_for("namespaceclassbindings", &client)), config());
         let task = watch_task("NamespaceClassBinding", Some(&context.listed.bindings));
         let mut watch = BindingWatch::default();
         task.run(stream, None, move |context, event| {

@@ -1,7 +1,7 @@
 {{- /* Settings whose changes need a restart. */ -}}
 {{- define "nsclass.config.fixed" -}}
-instance: {{ .Values.instance }}
-operatorNamespace: {{ .Release.Namespace }}
+instance: {{ quote .Values.instance }}
+operatorNamespace: {{ quote .Release.Namespace }}
 controller:
   workers: {{ .Values.controller.workers }}
   periodicPassSeconds: {{ .Values.controller.periodicPassSeconds | int64 }}

@@ -22,7 +22,7 @@ nsclass-{{ .Values.instance }}
 {{- define "nsclass.labels" -}}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 app.kubernetes.io/name: nsclass
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ quote .Release.Name }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- with .Values.commonLabels }}
@@ -33,7 +33,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- /* The labels that select the pods of a component: (list . COMPONENT). */ -}}
 {{- define "nsclass.selector" -}}
 app.kubernetes.io/name: nsclass
-app.kubernetes.io/instance: {{ (index . 0).Release.Name }}
+app.kubernetes.io/instance: {{ quote (index . 0).Release.Name }}
 app.kubernetes.io/component: {{ index . 1 }}
 {{- end -}}
 
@@ -86,7 +86,7 @@ documents:
 {{- define "nsclass.bound" -}}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: {{ index . 2 }}, name: {{ index . 3 }} }
 subjects:
-- { kind: ServiceAccount, namespace: {{ (index . 0).Release.Namespace }}, name: {{ index . 1 }} }
+- { kind: ServiceAccount, namespace: {{ quote (index . 0).Release.Namespace }}, name: {{ index . 1 }} }
 {{- end -}}
 
 {{- /* The binding that enforces an admission policy: (list . POLICY). */ -}}

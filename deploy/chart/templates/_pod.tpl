@@ -3,7 +3,7 @@
 {{- $context := index . 0 -}}
 {{- with index . 1 -}}
 {{- with .priorityClassName }}
-priorityClassName: {{ . }}
+priorityClassName: {{ quote . }}
 {{- end }}
 {{- with .dnsConfig }}
 dnsConfig: {{- toYaml . | nindent 2 }}
@@ -21,7 +21,7 @@ affinity: {{- toYaml . | nindent 2 }}
 {{- with $context.Values.image.pullSecrets }}
 imagePullSecrets:
 {{- range . }}
-- name: {{ . }}
+- name: {{ quote . }}
 {{- end }}
 {{- end }}
 {{- end -}}

@@ -3,12 +3,21 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 `lookup` finds nothing, so the checks that need the cluster run only if it finds the namespace kube-system.
 */ -}}
 {{- define "nsclass.refuse" -}}
+{{- include "nsclass.refuse.name" . -}}
 {{- include "nsclass.refuse.values" . -}}
 {{- include "nsclass.refuse.certificates" . -}}
 {{- include "nsclass.refuse.policies" . -}}
 {{- if lookup "v1" "Namespace" "" "kube-system" -}}
 {{- include "nsclass.refuse.cluster" . -}}
 {{- include "nsclass.refuse.heldRemovals" . -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* A release that is installed already has a name that its cluster accepts. */ -}}
+{{- define "nsclass.refuse.name" -}}
+{{- $service := include "nsclass.webhookName" . -}}
+{{- if and .Release.IsInstall (not (regexMatch "^[a-z][-a-z0-9]*$" $service)) -}}
+{{- fail (printf "fullnameOverride: the Service would be named %q, which is not valid; set fullnameOverride to a name that begins with a letter, and has only lower-case letters, digits and dashes" $service) -}}
 {{- end -}}
 {{- end -}}
 

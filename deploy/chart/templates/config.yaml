@@ -7,7 +7,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "nsclass.fullname" . }}-config
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 data:
   nsclass.yaml: |
@@ -20,7 +20,7 @@ apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:
   name: nsclass-controller-{{ .Values.instance }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 {{- if .Values.writeback.enabled }}
 ---
@@ -28,7 +28,7 @@ apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:
   name: nsclass-writeback-{{ .Values.instance }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 {{- end }}
 {{- end }}

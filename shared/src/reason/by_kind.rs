@@ -106,7 +106,7 @@ const REMEDIES: [(Reason, KindFamily, &str); 23] = [
         Reason::ImmutableField,
         WITHOUT_DATA,
         "delete the object, or annotate the item with nsclass.io/immutable: Recreate to let the operator recreate it; \
-         either way, what the object owns is deleted too",
+         either way, the values of teams are lost, and what the object owns is deleted too",
     ),
     (
         Reason::NotOwned,

@@ -18,7 +18,10 @@ use kube::{ResourceExt, core::DynamicObject};
 
 pub use crate::rollout::summary::Unhealthy;
 use crate::{
-    api::{Assessment, ClassStatus, FullClassStatus, NamespaceClassBinding, Revision, RolloutRecord, conditions},
+    api::{
+        Assessment, ClassStatus, FullClassStatus, NamespaceClassBinding, Revision, RolloutRecord, conditions,
+        get_condition,
+    },
     catalog::{Catalog, ParsedClass, has_finalizer},
     class::{CompiledClass, selection::Selecting},
     config::Settings,
@@ -275,8 +278,12 @@ impl<'a> ClassPass<'a> {
         // The counts of an earlier release can be equal and still lack `total` or `bound`.
         let is_stored = before.as_ref() == Some(&status)
             && class.data["status"]["namespaces"] == serde_json::json!(status.namespaces);
-        let must_write = !is_stored && (is_frozen || !self.is_step_of_other_instance(leader));
-        let full_status = must_write.then_some(status);
+        let full_status = if self.is_used_only_by_other_instances() {
+            self.with_own_condition(&status)
+        } else {
+            let must_write = !is_stored && (is_frozen || !self.is_step_of_other_instance(leader));
+            must_write.then_some(status)
+        };
         ClassOutcome { revisions, status: full_status.as_deref().cloned(), full_status, holds_until, awaits_labels }
     }
 
@@ -401,7 +408,28 @@ impl<'a> ClassPass<'a> {
         (progress.step == 0).then_some(class)
     }
 
-    /// All instances write the status of a class, but only the one that manages the canaries can read their objects.
+    /// Then the status is theirs. Ours would differ, because we know nothing of their removals and selections.
+    fn is_used_only_by_other_instances(&self) -> bool {
+        let instances = &self.usage.instances;
+        !instances.is_empty() && !instances.contains(&self.caches.settings.config.instance)
+    }
+
+    /// The stored status with the condition `OtherInstance.NAME` of this instance, if that has changed in `status`.
+    fn with_own_condition(&self, status: &ClassStatus) -> Option<FullClassStatus> {
+        let kind = format!("{}.{}", conditions::OTHER_INSTANCE, self.caches.settings.config.instance);
+        let own = get_condition(&status.conditions, &kind)?;
+        let mut stored = self.stored.clone()?;
+        if get_condition(&stored.conditions, &kind) == Some(own) {
+            return None;
+        }
+        match stored.basic.conditions.iter_mut().find(|condition| condition.type_ == kind) {
+            Some(condition) => condition.clone_from(own),
+            None => stored.basic.conditions.push(own.clone()),
+        }
+        Some(stored)
+    }
+
+    /// Each instance with a namespace of the class writes its status, but only the one that manages the canaries can read their objects.
     fn is_step_of_other_instance(&self, leader: &Leader) -> bool {
         let managed = || self.canaries().filter(|canary| !canary.has_left_scope());
         managed().next().is_some()

@@ -1,5 +1,6 @@
 //! The chart: rendered by Helm, refused with contradictory values, and installed on a real API server.
 
+mod absent;
 mod argo;
 mod audit;
 mod check;

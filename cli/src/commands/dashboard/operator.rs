@@ -10,6 +10,7 @@ use k8s_openapi::api::{
 use kube::{Api, Client, ResourceExt, api::ListParams};
 use nsclass_shared::{
     config::Settings,
+    lease::RefusedWatch,
     names::{INSTANCE_LABEL, RELEASED_ANNOTATION, controller_lease},
     runtime::{GetIfExists, sentence},
 };
@@ -84,6 +85,9 @@ impl Probe {
     fn leader(&mut self, lease: &Lease, now: Timestamp) -> Health {
         if lease.annotations().contains_key(RELEASED_ANNOTATION) {
             return Health::Down("no controller leads until you run nsclass release --undo".to_owned());
+        }
+        if let Some(refused) = RefusedWatch::of(lease) {
+            return Health::Down(format!("no controller works: {refused}"));
         }
         let spec = lease.spec.clone().unwrap_or_default();
         let (Some(holder), Some(renewed)) = (spec.holder_identity.filter(|name| !name.is_empty()), spec.renew_time)

@@ -160,21 +160,15 @@ fn c80_a_change_of_a_variable_is_shown_with_its_values() {
     insta::assert_snapshot!(text(&cluster.plan(&edit(changed))), @r"
     NamespaceClass team: 5 namespaces
 
-    3 namespaces: ns-0, ns-2, ns-4
+    5 namespaces: ns-0, ns-1, ns-2 and 2 more
       ConfigMap about changes
          data:
         -  of: {{ .Namespace.Name }}
-        -  team: blue
+        -  team: (differs)
         +  of: ns {{ .Namespace.Name }}
-        +  team: team blue
-
-    2 namespaces: ns-1, ns-3
-      ConfigMap about changes
-         data:
-        -  of: {{ .Namespace.Name }}
-        -  team: red
-        +  of: ns {{ .Namespace.Name }}
-        +  team: team red
+        +  team: (differs)
+        before, team: red in 2 namespaces (ns-1, ns-3); before, team: blue in 3 namespaces (ns-0, ns-2, ns-4)
+        team: team red in 2 namespaces (ns-1, ns-3); team: team blue in 3 namespaces (ns-0, ns-2, ns-4)
 
     Total for 5 namespaces: 5 objects to change.
     ");

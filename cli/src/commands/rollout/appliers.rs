@@ -23,6 +23,7 @@ use crate::{
     cluster::with_managers,
     conflict::write_while_unchanged,
     escape::shell,
+    input::drop_empty_fields,
     managers::{HAND_MANAGER, LAST_APPLIED},
 };
 
@@ -190,6 +191,8 @@ async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> 
 pub(super) fn last_applied_after_undo(class: &DynamicObject, spec: &Value) -> Option<String> {
     let mut record: Value = serde_json::from_str(class.annotations().get(LAST_APPLIED)?).ok()?;
     json_patch::merge(record.get_mut("spec")?, &merge_patch(&class.data["spec"], spec)?);
+    // The webhook refuses a new record with a null in a selector.
+    drop_empty_fields(record.get_mut("spec")?);
     // The undo must not fail because its annotations are too large.
     Some(format!("{record}\n")).filter(|text| text.len() <= MAX_RECORD_BYTES)
 }

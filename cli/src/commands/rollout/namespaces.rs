@@ -58,13 +58,21 @@ impl ClassNamespaces {
         self.0.entry(class.to_owned()).or_default().push(namespace);
     }
 
-    /// The classes that name canaries, and have namespaces, but no canary.
-    pub(super) fn without_canary<'a>(&'a self, classes: &'a RelatedClasses) -> impl Iterator<Item = &'a str> {
-        let lacks_canary = |class: &str, namespaces: &[WatchedNamespace]| {
+    /// The classes that name canaries, and have namespaces in the scope, but no canary there.
+    pub(super) fn without_canary<'a>(
+        &'a self,
+        classes: &'a RelatedClasses,
+        settings: Option<&'a Settings>,
+    ) -> impl Iterator<Item = &'a str> {
+        let lacks_canary = move |class: &str, namespaces: &[WatchedNamespace]| {
             let compiled = classes.get(class).and_then(|class| classes.parsed(&class).compiled.ok());
             let Some(canary) = compiled.as_ref().and_then(|class| class.canary()) else { return false };
-            let mut lasting = namespaces.iter().filter(|namespace| namespace.metadata.deletion_timestamp.is_none());
-            lasting.clone().next().is_some() && !lasting.any(|namespace| canary.matches(namespace.labels()))
+            let selector = selector_of(classes, class);
+            let mut counted = namespaces.iter().filter(|namespace| match settings {
+                Some(settings) => is_counted(namespace, class, selector.as_ref(), settings),
+                None => namespace.metadata.deletion_timestamp.is_none(),
+            });
+            counted.clone().next().is_some() && !counted.any(|namespace| canary.matches(namespace.labels()))
         };
         self.0.iter().filter(move |(class, namespaces)| lacks_canary(class, namespaces)).map(|(class, _)| &**class)
     }
@@ -108,7 +116,7 @@ fn selector_of(classes: &RelatedClasses, class: &str) -> Option<Selector> {
 }
 
 /// With a guessed scope, the command could wait for a namespace that the controller never manages.
-async fn known_settings(client: &Client, installation: &Installation) -> Result<Option<Settings>> {
+pub(super) async fn known_settings(client: &Client, installation: &Installation) -> Result<Option<Settings>> {
     let configurations = installation.own_configurations(client).await?;
     if note_on_copies(&configurations).is_some() {
         return Ok(None);

@@ -83,7 +83,7 @@ async fn warn_if_no_canary_is_left(client: &Client, class: &DynamicObject, out: 
     let classes = including::RelatedClasses::from_iter([class.clone()]);
     if is_at_first_step
         && let Ok(namespaces) = ClassNamespaces::list(client, &classes, &class.name_any()).await
-        && namespaces.without_canary(&classes).next().is_some()
+        && namespaces.without_canary(&classes, None).next().is_some()
     {
         let text = "no canary is left, so the other namespaces now get the edit without a trial";
         out.complain(Style::Warning, "warning", text);

@@ -17,7 +17,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    namespaces::ClassNamespaces,
+    namespaces::{ClassNamespaces, known_settings},
     progress::{self, Progress},
     revision::{RevisionName, title},
 };
@@ -25,7 +25,7 @@ use crate::{
     classes::including::RelatedClasses,
     escape::one_line,
     installation::Installation,
-    leader,
+    leader::LeaderProbe,
     output::{Output, Style},
     revisions::revisions,
 };
@@ -75,13 +75,16 @@ pub(super) async fn run(
     let mut printed = Printed::default();
     let mut classes = RelatedClasses::list(client, name, out).await?;
     let namespaces = or_warn(ClassNamespaces::list(client, &classes, name).await, out);
-    for class in namespaces.without_canary(&classes) {
+    // `first_behind` warns if the settings cannot be read.
+    let settings = known_settings(client, installation).await.ok().flatten();
+    for class in namespaces.without_canary(&classes, settings.as_ref()) {
         let text = format!(
             "no canary tries the edits of NamespaceClass {class}, because none of its namespaces matches spec.rollout.canary"
         );
         out.complain(Style::Warning, "warning", &text);
     }
 
+    let mut leader = LeaderProbe::new(client, installation);
     loop {
         let own = Standing::of(&classes, name).with_context(|| format!("NamespaceClass {name} was deleted"))?;
         if let Some(hash) = own.revision
@@ -92,7 +95,7 @@ pub(super) async fn run(
             printed.print_revision(hash, &stored, out)?;
         }
 
-        let leader_absence = leader::absence(client, installation).await;
+        let leader_absence = leader.absence().await;
         let mut report = Report::new(own, &classes, leader_absence);
         if report.worst().progress == Progress::Complete {
             let behind = or_warn(namespaces.first_behind(client, &classes, installation).await, out);

@@ -79,8 +79,11 @@ impl Sender<'_> {
         let identity = &self.object.identity;
         let api = requests::api(&self.context.client, identity, &self.resource);
         while let Some((params, patch)) = write.next_patch() {
-            if let Err(error) = api.patch_metadata(&identity.name, &params, &patch).await {
-                write.after_refused_patch(api_errors::outcome(&error, Action::Update, identity, &self.resource))?;
+            match api.patch_metadata(&identity.name, &params, &patch).await {
+                Ok(patched) => write.after_patch(&patched.metadata),
+                Err(error) => {
+                    write.after_refused_patch(api_errors::outcome(&error, Action::Update, identity, &self.resource))?;
+                }
             }
         }
         Ok(())

@@ -7,7 +7,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ $name }}-self-signed
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 spec:
   selfSigned: {}
@@ -16,7 +16,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}-ca
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 spec:
   isCA: true
@@ -31,7 +31,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 spec:
   ca: { secretName: {{ $name }}-ca }
@@ -42,10 +42,10 @@ kind: Certificate
 metadata:
   # The webhook configuration names this Certificate for cert-manager's injector.
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 spec:
-  secretName: {{ include "nsclass.servingSecret" . }}
+  secretName: {{ include "nsclass.servingSecret" . | quote }}
   duration: {{ .Values.certificates.servingSeconds | int64 }}s
   dnsNames:
   - {{ $name }}.{{ .Release.Namespace }}.svc
@@ -54,7 +54,7 @@ spec:
   {{- if regexMatch "^[0-9.]+$|:" . }}
   {{- $addresses = append $addresses . }}
   {{- else }}
-  - {{ . }}
+  - {{ quote . }}
   {{- end }}
   {{- end }}
   {{- with $addresses }}

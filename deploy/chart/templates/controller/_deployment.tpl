@@ -8,7 +8,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "nsclass.fullname" . }}-{{ $component }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels:
     {{- include "nsclass.labels" . | nindent 4 }}
     app.kubernetes.io/component: {{ $component }}

@@ -5,7 +5,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "nsclass.fullname" . }}-audit
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 spec:
   {{- with .Values.writeback.audit.clusterIP }}

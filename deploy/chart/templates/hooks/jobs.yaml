@@ -12,7 +12,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ include "nsclass.hooksName" $ }}-{{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "nsclass.labels" $ | nindent 4 }}
     app.kubernetes.io/component: hooks
@@ -40,7 +40,7 @@ spec:
         args: {{ toJson $job.args }}
         env:
         - { name: NSCLASS_INSTANCE, value: {{ quote $.Values.instance }} }
-        - { name: NSCLASS_OPERATOR_NAMESPACE, value: {{ $.Release.Namespace }} }
+        - { name: NSCLASS_OPERATOR_NAMESPACE, value: {{ quote $.Release.Namespace }} }
         resources:
           requests: { cpu: 10m, memory: 16Mi }
           limits: { memory: 128Mi }

@@ -11,7 +11,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "nsclass.labels" $ | nindent 4 }}
   annotations: {{- toYaml $when | nindent 4 }}
 ---
@@ -19,7 +19,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "nsclass.labels" $ | nindent 4 }}
   annotations: {{- toYaml $when | nindent 4 }}
 rules:
@@ -29,7 +29,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "nsclass.labels" $ | nindent 4 }}
   annotations: {{- toYaml $when | nindent 4 }}
 {{ include "nsclass.bound" (list $ $name "Role" $name) }}

@@ -10,8 +10,8 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "nsclass.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ include "nsclass.fullname" $ | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "nsclass.labels" $ | nindent 4 }}
     {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}

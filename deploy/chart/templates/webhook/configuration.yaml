@@ -26,7 +26,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}-configuration
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 data:
   webhook-configuration.yaml: |

@@ -4,7 +4,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "nsclass.webhookName" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels:
     {{- include "nsclass.labels" . | nindent 4 }}
     app.kubernetes.io/component: webhook
@@ -81,9 +81,9 @@ spec:
       - name: pair
         # Not optional, so that the pod starts as soon as the leader has created the Secret, and not only when the
         # kubelet checks the volume again.
-        secret: { secretName: {{ include "nsclass.servingSecret" . }} }
+        secret: { secretName: {{ include "nsclass.servingSecret" . | quote }} }
       {{- with .Values.webhook.clientCAConfigMap }}
       - name: client-ca
-        configMap: { name: {{ . }} }
+        configMap: { name: {{ quote . }} }
       {{- end }}
       {{- with .Values.webhook.volumes }}{{ toYaml . | nindent 6 }}{{ end }}

@@ -36,6 +36,8 @@ pub(super) struct ClassUsage {
     pub(super) not_ready: BTreeMap<String, NotReady>,
     /// The items that fail, by namespace. Only for a class with rollouts.
     pub(super) failures: BTreeMap<String, Failures>,
+    /// The instances that manage a namespace of the class, or are about to.
+    pub(super) instances: BTreeSet<String>,
     /// A managed namespace requests it.
     pub(super) requested: bool,
     /// A namespace that is not managed requests it.
@@ -78,6 +80,7 @@ impl ClassUsage {
 
         let mut usage = Self::default();
         let mut summaries = usage.note_requests(caches, class);
+        let mut unbound: BTreeSet<String> = summaries.keys().cloned().collect();
 
         let own_class = catalog.parsed(object).compiled.ok();
         let waiting_class = latest.waiting_for_health();
@@ -123,6 +126,14 @@ impl ClassUsage {
                 summaries.insert(name.clone(), summary);
             }
 
+            let instance = &binding.spec.instance;
+            if (asks_for_class || binding.spec.class_name == class) && !instance.is_empty() {
+                unbound.remove(name);
+                if !usage.instances.contains(instance) {
+                    usage.instances.insert(instance.clone());
+                }
+            }
+
             if binding.spec.class_name == class {
                 usage.bound |= !deleting || is_awaited(caches, object, binding);
                 if let Some(instance) = other_instance(scope, settings, binding) {
@@ -130,6 +141,10 @@ impl ClassUsage {
                 }
             }
         });
+
+        if !unbound.is_empty() {
+            usage.instances.insert(settings.config.instance.clone());
+        }
 
         // Nobody should wait for a namespace that is being deleted, because that can take any time.
         summaries.retain(|_, summary| !summary.says(&[Reason::NamespaceTerminating]));

@@ -6,7 +6,7 @@
 //! ```text
 //! loop {
 //!     if write.needs_object() { write.prepare(read()) }
-//!     while let Some(patch) = write.next_patch() { send(patch), or else write.after_refused_patch(…) }
+//!     while let Some(patch) = write.next_patch() { write.after_patch(send(patch)), or write.after_refused_patch(…) }
 //!     if let Some(outcome) = write.after_apply(send(write.apply())) { return outcome }
 //! }
 //! ```
@@ -32,7 +32,7 @@ pub(super) mod recreation;
 pub(super) mod transfer;
 
 use kube::core::{
-    Status,
+    ObjectMeta, Status,
     params::{Patch, PatchParams, ValidationDirective},
 };
 use serde_json::{
@@ -65,6 +65,8 @@ pub struct Write<'a> {
     version: Option<String>,
     /// What is applied, without the precondition.
     body: Value,
+    /// The `managedFields` of the object when it was read.
+    entries_before: Value,
     transfer: Transfer,
     /// The dry run that must pass before `patch` is sent.
     trial: Option<Value>,
@@ -108,6 +110,7 @@ impl<'a> Write<'a> {
             was_read: false,
             version: None,
             body: with_entries_of_others(object, manifest, &Value::Null),
+            entries_before: Value::Null,
             transfer: Transfer::default(),
             trial: None,
             patch: None,
@@ -146,6 +149,7 @@ impl<'a> Write<'a> {
         }
         self.needs_object = false;
         self.was_read = true;
+        self.entries_before = live["metadata"]["managedFields"].clone();
 
         let mut body = with_entries_of_others(self.object, self.manifest, live);
         pod_account::replace_old(self.object, &mut body, live, &our_fields(live));
@@ -190,6 +194,23 @@ impl<'a> Write<'a> {
         let patch = self.patch.take()?;
         let params = PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() };
         Some((params, Patch::Merge(encoded(&patch))))
+    }
+
+    /// Takes note of the metadata that the request of [`Self::next_patch`] has returned.
+    ///
+    /// If the API server cannot convert the object for one entry, it ignores the new entries or erases all, and reports
+    /// success. The patch is then sent again, with all entries in one version.
+    pub fn after_patch(&mut self, metadata: &ObjectMeta) {
+        let entries = json!(metadata.managed_fields);
+        let is_lost = entries[0].is_null() || entries == self.entries_before;
+        let was_trial = self.patch.is_some();
+        if is_lost && !was_trial && !self.retries.contains(&Retry::Version) {
+            let patched = json!({ "apiVersion": self.manifest["apiVersion"], "metadata": metadata });
+            if self.transfer.move_to_version_of(&patched) {
+                self.retries.push(Retry::Version);
+                self.patch = self.transfer.patch().cloned();
+            }
+        }
     }
 
     /// Takes note that the request of [`Self::next_patch`] has failed.

@@ -87,3 +87,43 @@ fn the_chart_works_as_a_subchart() -> Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn names_that_yaml_reads_as_a_boolean_or_a_number_stay_text() -> Result<()> {
+    let values = [
+        r#"fullnameOverride="on""#,
+        r#"instance="123""#,
+        r#"image.pullSecrets=["7"]"#,
+        r#"controller.priorityClassName="8""#,
+        r#"certificates={ "source": "CertManager", "extraNames": ["*.example.com"] }"#,
+        "metrics.serviceMonitor.enabled=true",
+    ];
+    let text = helm()?.template_as(["no", "no"], &values)?.ok()?;
+    for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
+        let is_bare =
+            |name: &str| [",", " }", "\n"].iter().any(|end| format!("{line}\n").contains(&format!(": {name}{end}")));
+        ensure!(!["no", "on", "123"].into_iter().any(is_bare), "{line}");
+    }
+
+    let chart = Rendered::parse(&text)?;
+    let pod = &chart.get("Deployment", "on-controller")?["spec"]["template"]["spec"];
+    ensure!(pod["priorityClassName"] == "8" && pod["imagePullSecrets"][0]["name"] == "7", "{pod}");
+    ensure!(chart.get("Certificate", "on-webhook")?["spec"]["dnsNames"][1] == "*.example.com");
+    Ok(())
+}
+
+#[test]
+fn the_notes_say_who_can_become_cluster_admin_and_when_the_controller_reads_every_secret() -> Result<()> {
+    let notes = |value: &str| {
+        let install = ["install", "nsclass", nsclass_testkit::helm::CHART, "--dry-run=client", "--set-json"];
+        let text = helm()?.run(install.into_iter().chain([value]))?.ok()?;
+        anyhow::Ok(text.rsplit("NOTES:").next().unwrap_or_default().to_owned())
+    };
+    let said = |text: &str| {
+        ["check of authors keeps", "can become cluster admin", "every Secret"].map(|words| text.contains(words))
+    };
+    ensure!(said(&notes("rbac.grants=true")?) == [true, false, false]);
+    ensure!(said(&notes("rbac.grants=true,webhook.authorChecks=false")?) == [false, true, false]);
+    ensure!(said(&notes(r#"rbac.kinds=[{"apiGroups":[""],"resources":["secrets"]}]"#)?) == [false, false, true]);
+    Ok(())
+}

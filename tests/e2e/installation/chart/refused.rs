@@ -78,3 +78,10 @@ fn c49_wildcard_permissions_are_refused() {
     insta::assert_snapshot!(refused(&["rbac.kinds=[{\"apiGroups\":[\"*\"],\"resources\":[\"configmaps\"]}]"]), @"rbac: kinds has a *, which is not allowed; list the groups and resources that your classes use");
     insta::assert_snapshot!(refused(&["rbac.kinds=[{\"apiGroups\":[\"\"],\"resources\":[\"*\"]}]"]), @"rbac: kinds has a *, which is not allowed; list the groups and resources that your classes use");
 }
+
+#[test]
+fn a_release_that_gives_no_valid_name_of_a_service_needs_another_prefix() -> Result<()> {
+    let said = helm()?.template_as(["123", "nsclass-system"], &[])?;
+    ensure!(!said.is_success && said.complaints.contains("set fullnameOverride"), "{}", said.complaints);
+    helm()?.template_as(["123", "nsclass-system"], &[r#"fullnameOverride="nsclass""#])?.ok().map(drop)
+}

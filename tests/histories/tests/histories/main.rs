@@ -5,6 +5,7 @@ mod access;
 mod changed_keys;
 mod crashes;
 mod inputs;
+mod instances;
 mod named;
 mod one_namespace;
 mod rollouts;

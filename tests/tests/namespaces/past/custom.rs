@@ -107,6 +107,31 @@ async fn c148_an_item_moves_to_a_version_with_a_further_default_and_loses_its_dr
 }
 
 #[tokio::test]
+async fn c148_a_dropped_field_goes_although_the_new_version_lacks_a_field_of_the_earlier_manager() -> Result<()> {
+    let world = Stage::open("c148-lacks").await?;
+    let text = json!({ "type": "string" });
+    let old = json!({ "type": "object", "properties": { "key": text, "dropped": text, "legacy": text } });
+    let new = json!({ "type": "object", "properties": { "key": text, "dropped": text, "policy": { "type": "string", "default": "Keep" } } });
+    let mut crd = definition("lacks.example.com", "Rule", &[old, new]);
+    for (index, is_stored) in [true, false].into_iter().enumerate() {
+        crd["spec"]["versions"][index]["storage"] = json!(is_stored);
+    }
+    world.cp.apply_yaml(&crd.to_string()).await?;
+
+    let earlier = json!({ "key": "one", "dropped": "one", "legacy": "one" });
+    let item = class("lacks.example.com/v1", &earlier)["resources"][0].take();
+    world.namespace("pay").create().await?;
+    rules(&world, "lacks.example.com/v1").create(&PostParams::default(), &serde_json::from_value(item)?).await?;
+    world.join("pay", "std").await?;
+    edit(&world, "lacks.example.com/v1", &json!({ "key": "one", "dropped": "one" })).await?;
+
+    edit(&world, "lacks.example.com/v2", &json!({ "key": "two" })).await?;
+    let spec = rules(&world, "lacks.example.com/v2").get(NAME).await?.data["spec"].take();
+    ensure!(spec == json!({ "key": "two", "policy": "Keep" }), "{spec}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn c148_an_item_follows_its_class_after_the_crd_has_lost_the_old_version() -> Result<()> {
     let cp = ControlPlane::exclusive().await?;
     let _operator = Operator::start(&cp, OperatorOptions::default()).await?;

@@ -267,7 +267,7 @@ impl Fleet<'_> {
 
     fn spec(&self, class: &Class) -> Value {
         let items = self.kinds.iter().zip(&class.versions).map(|(kind, versions)| kind.manifest(&versions[self.edits]));
-        json!({ "adoption": "Adopt", "drift": class.drift, "resources": Vec::from_iter(items) })
+        json!({ "adoption": "Adopt", "drift": class.drift, "resources": items.collect::<Vec<_>>() })
     }
 
     /// Makes up to two changes in each object.

@@ -188,7 +188,10 @@ async fn c80_the_plan_refuses_an_edit_that_drops_a_field_and_does_not_fit_a_team
     api.patch(NAME, &PatchParams::default(), &request).await?;
 
     let (report, _) = planned(&world, "std", &class(&limited(2, "512Mi")), &["--check"]).await?;
-    says(&report["groups"][0]["problems"].to_string(), &["768Mi", "InvalidManifest"])
+    says(
+        &report["groups"][0]["problems"].to_string(),
+        &["requests: must be less than or equal to memory limit", "InvalidManifest"],
+    )
 }
 
 #[tokio::test]

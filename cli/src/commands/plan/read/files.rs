@@ -15,7 +15,10 @@ use kube::{
 };
 use nsclass_shared::{
     api::v1alpha1::NamespaceClass,
-    class::schema::{Document as SchemaDocument, Schemas},
+    class::{
+        missing::SelectorField,
+        schema::{Document as SchemaDocument, Schemas},
+    },
     identity::ObjectIdentity,
     json::ApplyBody,
     scope::WatchedNamespace,
@@ -88,6 +91,9 @@ impl Files {
         let mut errors = Vec::new();
         let same_kind = if document.is_class() {
             errors.extend(schema::errors(&document.value).iter().map(|error| document.locate_field(&name, error)));
+            // The class stays: in the base of a pull request, it is what the cluster has.
+            let nulls = document.missing_values.iter().filter(|finding| finding.is_error());
+            self.errors.extend(nulls.map(|finding| document.locate_finding(&name, finding)));
             &mut self.classes
         } else if document.is_namespace() {
             match document.namespace() {
@@ -120,6 +126,24 @@ impl Files {
     pub(crate) fn require_no_error(&self) -> Result<()> {
         ensure!(self.errors.is_empty(), "{}", self.errors.join("\nerror: "));
         Ok(())
+    }
+
+    /// Fails if a class that has a narrower selector in `before` is left with `matchLabels: {}` (class.md C152).
+    pub(crate) fn require_no_emptied_selector(&self, before: &BTreeMap<String, DynamicObject>) -> Result<()> {
+        let mut errors = Vec::new();
+        for (name, document) in &self.classes {
+            let Some(old) = before.get(name) else { continue };
+            let emptied = SelectorField::ALL.map(|field| field.emptied(&old.data["spec"], &document.value["spec"]));
+            errors.extend(emptied.iter().flatten().map(|finding| document.locate_finding(name, finding)));
+        }
+        ensure!(errors.is_empty(), "{}", errors.join("\nerror: "));
+        Ok(())
+    }
+
+    pub(crate) fn notes_on_missing_values(&self) -> impl Iterator<Item = String> {
+        self.classes.iter().flat_map(|(name, document)| {
+            document.missing_values.iter().map(|finding| document.locate_finding(name, finding))
+        })
     }
 
     /// A wrong path or a failed build must not stand for a cluster without classes.

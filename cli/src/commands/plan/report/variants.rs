@@ -63,7 +63,7 @@ fn general(variants: &[(&Change, &[String])]) -> Change {
     if let Some(item) = &general.item
         && names.len() > 1
     {
-        general.object = item.clone();
+        general.object.clone_from(item);
         fields.push((String::new(), names));
     }
 

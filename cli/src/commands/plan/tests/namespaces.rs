@@ -40,12 +40,13 @@ fn c86_a_plan_counts_the_selected_namespaces_that_have_another_class() {
 
 #[test]
 fn c86_a_large_plan_begins_with_a_summary_and_fits_a_comment() {
-    let labels = |index: usize| json!({ "nsclass.io/name": "team", "team": format!("t{}", index.max(5)) });
+    let labels =
+        |index: usize| json!({ "nsclass.io/name": "team", "var.nsclass.io/team": format!("t{}", index.max(5)) });
     let namespaces = (0..30).map(|index| namespace(&format!("ns-{index}"), &labels(index))).collect();
     // Each team has an item with other keys, so that no two groups can be joined.
     let item = |team: usize, text: &str| {
         let mut item = map("about", &(0..100).map(|line| (format!("k{line}-{team}"), json!(text))).collect());
-        item["metadata"]["annotations"] = json!({ "nsclass.io/when": format!("team=t{team}") });
+        item["metadata"]["annotations"] = json!({ "nsclass.io/when": format!("var.nsclass.io/team=t{team}") });
         item
     };
     let team =
@@ -175,7 +176,36 @@ fn c86_an_edit_is_shown_once_with_its_differing_values_the_rarest_first() {
     let cluster = Cluster::settled(&[team(std::slice::from_ref(&old))], teams_with_inputs());
     let report = cluster.plan(&edit(team(&[old, metrics, viewers])));
     assert_eq!(report.groups.len(), 30, "JSON keeps each group");
-    insta::assert_snapshot!(print::readable(&report, false, false, &Output::stdout(Color::Never)), @"");
+    insta::assert_snapshot!(print::readable(&report, false, false, &Output::stdout(Color::Never)), @r"
+    Access
+
+      30 subjects gain ClusterRole view: Group t10-devs in ns-10; Group t11-devs in ns-11; Group t12-devs in ns-12; Group t13-devs in ns-13; Group t39-devs in ns-39 (and 25 more)
+      Group auditors gains ClusterRole view in 30 namespaces (ns-10, ns-11, ns-12 and 27 more)
+
+    NamespaceClass team: 30 namespaces
+
+    30 namespaces: ns-10, ns-11, ns-12 and 27 more
+      ConfigMap metrics is new
+        +data:
+        +  owner: (differs)
+        +  port: (differs)
+        +  same: a
+        port: p5432 in ns-39; port: p8080 in 29 namespaces (ns-10, ns-11, ns-12 and 26 more)
+        owner: t10 in ns-10; owner: t11 in ns-11; owner: t12 in ns-12; owner: t13 in ns-13; owner: t39 in ns-39 (and 25 more)
+      RoleBinding {{ .Inputs.team }}-view is new
+        +roleRef:
+        +  kind: ClusterRole
+        +  name: view
+        +subjects:
+        +- kind: Group
+        +  name: (differs)
+        +- kind: Group
+        +  name: auditors
+        RoleBinding t10-view in ns-10; RoleBinding t11-view in ns-11; RoleBinding t12-view in ns-12; RoleBinding t13-view in ns-13; RoleBinding t39-view in ns-39 (and 25 more)
+        name: t10-devs in ns-10; name: t11-devs in ns-11; name: t12-devs in ns-12; name: t13-devs in ns-13; name: t39-devs in ns-39 (and 25 more)
+
+    Total for 30 namespaces: 60 objects to create.
+    ");
 
     let all = print::readable(&report, false, true, &Output::stdout(Color::Never));
     assert_eq!((all.matches("port: p8080").count(), all.matches("-devs gains").count()), (29, 30));

@@ -217,6 +217,11 @@ impl Server {
             .iter()
             .filter(|(object, change)| simulation.recreated.contains(object) && !is_always_replaced(object, change));
         let recreated = recreated.map(|(object, _)| object.clone()).collect();
+        // Nothing stays in an object that is recreated.
+        for (_, findings) in shared.borrow_mut().iter_mut().filter(|(object, _)| simulation.recreated.contains(*object))
+        {
+            findings.warning = None;
+        }
         DryRuns { problems: simulation.problems(), recreated, shared: shared.into_inner() }
     }
 

@@ -189,11 +189,7 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
         ready.message = format!("{}; exceptions: {}", ready.message, first_few(&status.exceptions, ", "));
     }
 
-    status.failing_since = match intent {
-        // Nothing has failed in the new namespace yet. Otherwise its first failure would count as an old one.
-        Intent::Renew(_) => None,
-        _ => failing_since(status, observed.status().and_then(|before| before.revision), &ready),
-    };
+    status.failing_since = failing_since(status, observed.status().and_then(|before| before.revision), &ready);
     // A pass that applies nothing, as during a suspension, leaves the record of a failing namespace as it is.
     if status.failing_since.is_none() {
         status.set_failures(None);

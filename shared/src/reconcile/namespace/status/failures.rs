@@ -8,7 +8,7 @@
 use serde_json::{Value, json};
 
 use crate::{
-    api::{FailedItem, Failures, Revision},
+    api::{BindingStatus, FailedItem, Failures, Revision},
     class::{CompiledItem, rank::Rank},
     identity::{GroupKind, ObjectIdentity},
     reason::Reason,
@@ -37,35 +37,15 @@ pub(super) fn record(
     Some(Failures { revision, items })
 }
 
-/// Sets `before` in the items whose failure is old.
+/// Sets `before` in the items whose failure is old. That needs a record which names the item.
 fn mark_old_failures(items: &mut [FailedItem], situation: &Situation, revision: Revision) {
-    let Some(stored) = situation.observed.status() else { return };
-    let is_of_this_rollout = |other: Revision| other == revision || situation.edit.replaced.contains(&other);
-
-    let Some(recorded) = stored.failures() else {
-        // An earlier release records no items, only the revision with which the whole namespace began to fail. So all
-        // failures are old, or none:
-        //
-        //   began to fail with           rollout had arrived   failures are
-        //   (did not fail)               either                new
-        //   any revision                 no                    old
-        //   a revision of this rollout   yes                   new
-        //   another revision             yes                   old
-        let rollout_had_arrived = stored.revision.is_some_and(is_of_this_rollout);
-        let Some(first_failing_revision) = stored.failing_since else { return };
-        let began_in_this_rollout = rollout_had_arrived && is_of_this_rollout(first_failing_revision);
-        if !began_in_this_rollout {
-            for item in items {
-                item.before = Some(item.hash.clone());
-            }
-        }
-        return;
-    };
+    let Some(recorded) = situation.observed.status().and_then(BindingStatus::failures) else { return };
+    let is_of_this_rollout = recorded.revision == revision || situation.edit.replaced.contains(&recorded.revision);
 
     // Recorded failures become old only if their revision was finished. A namespace that missed an undo still has the
     // failures of the undone revision, and those must count again. Outside a rollout, every revision counts as finished.
     let was_finished = situation.edit.finished.as_ref().is_none_or(|finished| finished.contains(&recorded.revision));
-    let recorded_before_rollout = was_finished && !is_of_this_rollout(recorded.revision);
+    let recorded_before_rollout = was_finished && !is_of_this_rollout;
     for item in items {
         let Some(entry) = recorded.items.iter().find(|entry| entry.is_same_item(item)) else { continue };
         item.before = if recorded_before_rollout {

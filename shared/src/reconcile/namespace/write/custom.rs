@@ -9,8 +9,11 @@ use crate::{
 };
 
 /// The errors of an apply if an entry of `managedFields` has a version to which the object cannot be converted.
-const CONVERSION_ERRORS: [&str; 2] =
-    ["field not declared in schema", "request to convert CR to an invalid group/version"];
+const CONVERSION_ERRORS: [&str; 3] = [
+    "field not declared in schema",
+    "missing metadata in converted object",
+    "request to convert CR to an invalid group/version",
+];
 
 pub(super) fn is_custom(object: &ObjectIdentity) -> bool {
     !is_built_in(&object.group)

@@ -124,12 +124,14 @@ impl Transfer {
     }
 
     /// Also gives all entries the version of `live`, after the API server has failed to convert the object to theirs.
-    pub(super) fn move_to_version_of(&mut self, live: &Value) {
+    /// Returns whether that changes the patch.
+    pub(super) fn move_to_version_of(&mut self, live: &Value) -> bool {
         let before = self.entries(live);
         let after = versions::in_version_of(live, before.clone(), true);
         if after != before {
             self.patch = Some(with_entries(live, json!({}), &after));
         }
+        after != before
     }
 
     /// Also removes our last keys from the maps that `manifest` leaves empty. Returns false if there are none. Otherwise

@@ -116,7 +116,7 @@ impl State {
         for &name in names {
             let mut changes = vec![Fails, IsSuspended, LeavesScope, Heals, IsDeleted];
             if name != Name::Production {
-                changes.extend([LosesLabel, Returns]);
+                changes.extend([LosesLabel, Returns, NamespaceChange::WaitsToSwitch, NamespaceChange::GetsInput]);
                 changes.extend(simulator.waits_for_health.then_some(IsUnhealthy));
             }
             events.extend(changes.into_iter().map(|change| Step::Namespace(name, change)));
@@ -285,6 +285,21 @@ fn c72_c131_a_canary_with_the_name_of_a_deleted_one_has_no_old_failures() {
 
     assert_eq!(simulator.namespace(state.cluster, Name::Production).version, Some(0));
     assert!(simulator.class(state.cluster).status.halt().is_some());
+}
+
+#[test]
+fn c72_a_canary_that_has_waited_to_switch_has_no_old_failures() {
+    use NamespaceChange::{GetsInput, WaitsToSwitch};
+
+    let (mut simulator, mut state) = start(false, &ONE_CANARY);
+    state.take(Step::Namespace(Name::Canary, WaitsToSwitch), &mut simulator);
+    state.settle(&mut simulator);
+    assert!(simulator.namespace(state.cluster, Name::Canary).is_failing_without_record());
+    state.take(Step::Namespace(Name::Canary, GetsInput), &mut simulator);
+    state.settle(&mut simulator);
+
+    assert_eq!(simulator.namespace(state.cluster, Name::Production).version, Some(0));
+    assert!(simulator.class(state.cluster).status.halted_by.is_some());
 }
 
 const ONE_CANARY: [Name; 2] = [Name::Canary, Name::Production];

@@ -19,7 +19,16 @@ pub(super) fn find(live: &Value, result: &Value) -> Vec<HeldField> {
     for (entry, fields) in entries.others_at(&[]) {
         search.compare(entry, &[], fields, live, result);
     }
+    search.found.extend(scaled_replicas(&entries, live, result));
     search.found
+}
+
+/// The API server records no manager for the first scaling of a workload whose `replicas` had been the default.
+fn scaled_replicas(entries: &Entries<'_>, live: &Value, result: &Value) -> Option<HeldField> {
+    let path = vec!["f:spec".to_owned(), "f:replicas".to_owned()];
+    let replicas = live["spec"]["replicas"].as_i64()?;
+    let is_lost = replicas != 1 && result["spec"]["replicas"] != replicas && entries.all_at(&path).next().is_none();
+    is_lost.then(|| HeldField { manager: "scale".to_owned(), path })
 }
 
 struct Search<'a> {

@@ -251,7 +251,7 @@ fn c34_without_repair_a_dropped_element_stays_if_we_hold_only_its_key() {
 
     // It goes if we hold a value in it, or if no other manager has anything in it.
     for entries in [[ours(&[&key[..], &["env/A=/more"]].concat()), theirs], [ours(&key), updated(&["other"])]] {
-        let (transfer, _) = without_repair(json!({}), &entries, json!({}), false);
+        let (transfer, _) = without_repair(json!({}), &entries, json!({ "env": [] }), false);
         assert_eq!((transfer.patch(), transfer.warning()), (None, None));
     }
 }

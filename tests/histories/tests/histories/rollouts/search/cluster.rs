@@ -46,7 +46,11 @@ pub(super) enum NamespaceChange {
     IsUnhealthy,
     IsSuspended,
     LeavesScope,
-    /// Ends the four changes above.
+    /// It has another class, and asks for ours without the label that the item reads. An object of a team is in the way.
+    WaitsToSwitch,
+    /// It gets that label.
+    GetsInput,
+    /// Ends the changes above.
     Heals,
     LosesLabel,
     IsDeleted,
@@ -82,6 +86,13 @@ pub(super) struct Namespace {
     pub(super) is_canary: bool,
     /// It is in the scope, ready and healthy.
     pub(super) is_well: bool,
+}
+
+impl Namespace {
+    pub(super) fn is_failing_without_record(&self) -> bool {
+        let status = json!(self.server.status());
+        !status["failingSince"].is_null() && status["failures"].is_null()
+    }
 }
 
 #[derive(Default)]
@@ -240,8 +251,12 @@ impl Simulator {
             NamespaceChange::IsUnhealthy => {}
             NamespaceChange::IsSuspended => patch(json!({ "annotations": { SUSPEND: "true" } })),
             NamespaceChange::LeavesScope => patch(json!({ "labels": { OUTSIDE: "true" } })),
+            NamespaceChange::WaitsToSwitch => server = waiting_to_switch(server.name, stage),
+            NamespaceChange::GetsInput => patch(json!({ "labels": { OWNER: "a" } })),
             NamespaceChange::Heals => {
                 patch(json!({ "labels": { OWNER: "a", OUTSIDE: null }, "annotations": { SUSPEND: null } }));
+                let quota = Item::Quota.identity(server.name);
+                server.objects.retain(|identity, object| *identity != quota || object.is_marked());
             }
             NamespaceChange::LosesLabel => patch(json!({ "labels": { STAGE: null } })),
             NamespaceChange::IsDeleted => server.delete(&identity),
@@ -301,6 +316,27 @@ impl Simulator {
             self.namespaces.len() - 1
         })
     }
+}
+
+fn waiting_to_switch(name: &'static str, stage: &str) -> Server {
+    let mut server = Server::new(name);
+    server.create_namespace(&json!({ CLASS: "two", STAGE: stage }));
+    let mut operator = Operator::new();
+    operator.servers = BTreeMap::from([(name, server)]);
+    let item = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" } });
+    operator.classes.write("two", json!({ "resources": [item] }), operator.now);
+    operator.reconcile_class("two", &operator.scope());
+    operator.reconcile_namespace(name, usize::MAX, None);
+
+    let mut server = operator.servers.remove(name).unwrap();
+    assert_eq!(server.status().unwrap().inventory.len(), 1);
+    let metadata = json!({ "labels": { CLASS: "one" }, "annotations": {} });
+    server.patch(&Host::Namespace.identity(name), &json!({ "metadata": metadata }));
+    server.create(
+        Item::Quota.identity(name),
+        json!({ "metadata": { "name": "compute" }, "spec": { "hard": { "pods": 9 } } }),
+    );
+    server
 }
 
 fn version_of(quota: &Value) -> u8 {
