@@ -55,7 +55,12 @@ impl Stage {
     /// A repository whose folder `apps` has the two objects of namespace `pay`, and that namespace with both objects, in scope. The
     /// operator is not started.
     pub(crate) async fn open(prefix: &str) -> Result<Self> {
-        let cp = ControlPlane::shared("writeback").await?;
+        Self::open_in_suite("writeback", prefix).await
+    }
+
+    /// The same on the control plane of another suite, for a test that installs admission policies.
+    pub(crate) async fn open_in_suite(suite: &'static str, prefix: &str) -> Result<Self> {
+        let cp = ControlPlane::shared(suite).await?;
         cp.install_crds(&nsclass_shared::api::crds()).await?;
         let world = World::new(cp, prefix);
         let namespace = world.name("pay");

@@ -2,9 +2,10 @@
 //! compared with the state in which they last agreed. What changed live is written, and what changed in Git stays.
 //!
 //! [`decide()`] handles a batch, [`object`] one object, and [`fields`] its fields. [`writers`] tells who made a change,
-//! [`present`] what is true now, and [`hidden`] what must stay out of Git.
+//! [`present`] what is true now, [`classes`] what belongs to a class, and [`hidden`] what must stay out of Git.
 
 mod agreed;
+mod classes;
 mod conflict;
 mod decide;
 mod deletions;

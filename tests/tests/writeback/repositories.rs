@@ -6,4 +6,5 @@ mod incident;
 mod names;
 mod overlays;
 mod people;
+mod waiting;
 mod writing;

@@ -48,6 +48,8 @@ pub(crate) struct Prepared {
     pub(crate) not_written: Vec<String>,
     /// Deleted objects whose documents stay because of `prune: Never`.
     pub(crate) not_pruned: Vec<LiveId>,
+    /// Objects with a document that a class has begun to manage.
+    pub(crate) left_to_class: Vec<LiveId>,
 }
 
 /// Plans a batch for a valid folder. The engine validates and renders the result before it returns (F21, F33).

@@ -60,7 +60,16 @@ pub(crate) struct TargetState {
     /// The resync that is needed before the folder matches the live objects again.
     pub(crate) needed_resync: Option<NeededResync>,
     pub(crate) last_push: Option<(String, Timestamp)>,
-    pub(crate) reported: Option<Arc<TargetReport>>,
+    pub(crate) reported: Option<Reported>,
+}
+
+/// What was last reported about a target.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Reported {
+    /// The report without the edits that wait.
+    pub(crate) report: TargetReport,
+    /// Whether its message has also said that edits wait for their commit.
+    pub(crate) has_waiting_edits: bool,
 }
 
 /// A resync that a target needs.
@@ -191,6 +200,11 @@ impl TargetState {
         let needed = self.needed_resync.as_mut().filter(|needed| is_writable && !needed.is_requested)?;
         needed.is_requested = true;
         Some(needed.why)
+    }
+
+    /// Says how many of the watched objects have a document.
+    pub(crate) fn coverage(&self) -> String {
+        self.judged.as_ref().map(|judged| self.agreed.coverage(&judged.folder)).unwrap_or_default()
     }
 
     /// The refused objects for a report.

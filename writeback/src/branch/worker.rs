@@ -186,6 +186,7 @@ impl Worker {
     async fn advance(&mut self) {
         self.assign_authors(false);
         self.queue_deletions();
+        self.report_waiting_edits();
         let now = Instant::now();
         if now < self.not_before {
             return;

@@ -55,6 +55,8 @@ pub(crate) struct Agreed {
     pub(super) orphans: Map<LiveId, Instant>,
     /// The last objects whose documents were removed with them. They are from this folder, whatever their marks say.
     pub(super) removed: Set<LiveId>,
+    /// The objects with a document for which an event has said that a class manages them.
+    pub(super) left_to_class: Set<LiveId>,
 }
 
 /// An applier's object that has no document in this folder.
@@ -220,6 +222,7 @@ impl Agreed {
         self.terminating.remove_mut(id);
         self.foreign.remove_mut(id);
         self.orphans.remove_mut(id);
+        self.left_to_class.remove_mut(id);
     }
 
     pub(super) fn set(&mut self, id: &LiveId, record: Option<Record>) {

@@ -16,9 +16,10 @@ use serde_json::Value;
 
 use super::{
     agreed::{Agreed, Foreign},
+    classes::{is_managed, was_managed},
     conflict::Conflict,
     deletions,
-    documents::{Documents, document_hash, includers, is_secret},
+    documents::{Documents, document_hash, includers, is_secret, is_unlisted},
     key::{Key, UNKNOWN},
     object::{LiveVersion, Outcome, compare, is_edited_since},
     options::Inputs,
@@ -51,8 +52,10 @@ pub(crate) struct Decided {
     pub(crate) undone: Vec<String>,
     /// Changes of people that are live, and that the next apply can take back because they are not written.
     pub(crate) not_written: Vec<String>,
-    /// Deleted objects whose documents stay because of `prune: Never`.
+    /// Deleted objects that the next apply creates again, because `prune: Never` keeps their documents.
     pub(crate) not_pruned: Vec<LiveId>,
+    /// Objects that a class manages although they have a document, unless that was reported before.
+    pub(crate) left_to_class: Vec<LiveId>,
     /// The state of an object that an applier has healed, in case its edit is refused. Nothing stays open then.
     healed: HashMap<LiveId, Record>,
     before: Agreed,
@@ -184,7 +187,18 @@ impl Decider<'_> {
             self.out.after.clear_findings(id);
             return self.out.notes.push(format!("{id} is never written, because it is the Secret of a GitProvider"));
         }
-        if self.out.after.missing.contains_key(id) && !changes[0].1.is_deletion() {
+
+        // What happened before a class took the object no longer holds. A later batch can show that it has.
+        if self.inputs.present.objects.get(id).is_some_and(is_managed) {
+            return self.leave_to_class(id);
+        }
+        let mut changes = changes;
+        if let Some(last_managed) = changes.iter().rposition(|(_, what)| is_managed(what)) {
+            self.forget(id);
+            changes = &changes[last_managed + 1..];
+        }
+
+        if self.out.after.missing.contains_key(id) && changes.first().is_some_and(|(_, what)| !what.is_deletion()) {
             note(&mut self.out.notes, id, &["its existence".into()], "it exists again");
         }
 
@@ -227,6 +241,28 @@ impl Decider<'_> {
         }
 
         self.out.steps.extend(step.map(|what| Step { id: id.clone(), what, seen: None }));
+    }
+
+    /// Ignores an object that a class manages, and reports once that its document no longer decides (F79).
+    fn leave_to_class(&mut self, id: &LiveId) {
+        let is_reported = self.out.after.left_to_class.contains(id);
+        self.forget(id);
+        if self.inputs.folder.find(id).is_none() {
+            return;
+        }
+
+        self.out.after.left_to_class.insert_mut(id.clone());
+        if !is_reported {
+            self.out.left_to_class.push(id.clone());
+            // A newer commit can have removed the document.
+            self.out.differs = true;
+        }
+    }
+
+    /// Makes the object one that the target has never seen. Its hidden places have a record of their own, and stay.
+    fn forget(&mut self, id: &LiveId) {
+        self.out.after.clear_findings(id);
+        self.out.after.set(id, None);
     }
 
     /// If an applier has healed the object, keeps the record of its last version in [`Decided::healed`].
@@ -502,9 +538,15 @@ impl Decider<'_> {
 
         self.out.after.set(id, None);
         let Some(document) = document else { return false };
+        if record.as_ref().is_some_and(|record| was_managed(key, record, document)) {
+            return false;
+        }
         if *prune == Prune::Never {
-            if record.is_some() {
+            let is_applied = record.is_some_and(|record| !record.is_switched_off(&includers(key, folder, id)));
+            if is_applied && !is_unlisted(folder, id) {
                 self.out.not_pruned.push(id.clone());
+                // Usually a commit that is not fetched yet has removed the document, and an applier has pruned the object.
+                self.out.differs = true;
             }
             return false;
         }

@@ -57,3 +57,9 @@ pub(super) fn includers(key: &Key, folder: &Folder, id: &LiveId) -> Vec<u64> {
     let chain = std::iter::successors(first, |node| graph.node(*node).parents.first().copied());
     chain.map(|node| key.text(ROOT, graph.node(node).directory.as_str())).collect()
 }
+
+/// Whether the object has a document in a file that the kustomization beside or above it does not deploy.
+pub(super) fn is_unlisted(folder: &Folder, id: &LiveId) -> bool {
+    let Some(placed) = folder.find(id) else { return false };
+    !folder.is_overlay() && placed.named_by.is_none() && folder.graph().nearest(&placed.file.path.parent()).is_some()
+}

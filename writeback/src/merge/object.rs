@@ -9,6 +9,7 @@ use nsclass_manifests::{field_path::FieldPath, identity::LiveId, live, plan::sta
 use serde_json::{Value, json};
 
 use super::{
+    classes::is_reserved,
     conflict::Conflict,
     documents::{IDENTITY, content, document_hash, is_secret},
     fields::{Merge, MergeFindings, Sides},
@@ -111,7 +112,7 @@ pub(super) fn compare(
 
     let is_untouched_default_account =
         object["kind"] == "ServiceAccount" && &*id.name == "default" && live == json!({"metadata": {}});
-    let is_derived = origin.is_derived || is_untouched_default_account;
+    let is_derived = origin.is_derived || is_untouched_default_account || is_reserved(inputs.present, object);
     let is_copy = origin.is_tracked && !version.had_document && !writers.is_from_applier();
     let may_create = !is_derived && !is_copy && !writers.is_from_applier();
 

@@ -5,16 +5,26 @@ use nsclass_manifests::{
     appliers::{HELM, TOOLS, Tool},
     live,
 };
-use nsclass_shared::names::{MANAGED_BY_LABEL, MANAGED_LABEL};
+use nsclass_shared::{
+    api::Host,
+    identity::{GroupKind, ObjectIdentity},
+    names::{MANAGED_BY_LABEL, MANAGED_LABEL, OBJECT_ANNOTATION},
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 /// The metadata that is not written to Git, but decides what is.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Origin {
     pub(super) uid: String,
+    /// Whether a class manages the object. A tenant can set the label alone, and controllers copy marks, so only a mark
+    /// that names the object itself proves that.
+    pub(super) is_managed: bool,
+    /// Whether it is a Namespace or the `ServiceAccount` `default`, on which a class only sets single fields.
+    pub(super) is_host: bool,
     /// Whether a controller, a class or Helm makes the object from something else.
-    pub(super) is_derived: bool,
+    pub(crate) is_derived: bool,
     /// Whether it has the marks of Flux or Argo CD. Unlike the managers, they outlast a restore.
     pub(super) is_tracked: bool,
     pub(super) managers: Vec<Manager>,
@@ -40,6 +50,9 @@ impl Origin {
     fn of(object: &Value) -> Self {
         let metadata = &object["metadata"];
         let items = |key: &str| metadata[key].as_array().into_iter().flatten();
+        let identity = identity(object);
+        let is_managed = metadata["labels"][MANAGED_LABEL].is_string()
+            && metadata["annotations"][OBJECT_ANNOTATION] == identity.to_string();
         let is_derived = items("ownerReferences").any(|owner| owner["controller"] == true)
             || metadata["labels"][MANAGED_LABEL] == "true"
             || metadata["labels"][MANAGED_BY_LABEL] == "Helm"
@@ -48,6 +61,8 @@ impl Origin {
         let managers = items("managedFields").filter(|entry| entry["subresource"] != "status");
         Self {
             uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
+            is_managed,
+            is_host: Host::of(&identity).is_some(),
             is_derived,
             is_tracked: TOOLS.iter().any(|tool| tool.is_gitops && tool.has_made(metadata)),
             managers: managers.filter_map(|entry| Manager::deserialize(entry).ok()).collect(),
@@ -83,4 +98,15 @@ impl Origin {
         let text = object["metadata"]["managedFields"].as_str();
         text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_else(|| Self::of(object))
     }
+}
+
+/// The identity of a live object or a rendered document, as classes know it.
+pub(super) fn identity(object: &Value) -> ObjectIdentity {
+    let api_version = object["apiVersion"].as_str().unwrap_or_default();
+    let kind = GroupKind {
+        group: api_version.split_once('/').map_or("", |(group, _)| group).to_owned(),
+        kind: object["kind"].as_str().unwrap_or_default().to_owned(),
+    };
+    let metadata = &object["metadata"];
+    ObjectIdentity::new(&kind, metadata["namespace"].as_str(), metadata["name"].as_str().unwrap_or_default())
 }

@@ -7,6 +7,7 @@ use std::{
 };
 
 use nsclass_manifests::identity::LiveId;
+use nsclass_shared::reconcile::namespace::Exceptions;
 use serde_json::Value;
 
 use super::{origin::Origin, writers::Writers};
@@ -50,6 +51,8 @@ pub(crate) struct Present {
     pub(crate) autoscaled: HashMap<Arc<str>, Option<Vec<(String, String)>>>,
     /// The UID of each namespace that has lost an object, or `None` if it is gone or being deleted.
     pub(crate) namespaces: HashMap<Arc<str>, Option<String>>,
+    /// The exceptions of each namespace that has a class, and an object that could get a new document.
+    pub(crate) class_exceptions: HashMap<Arc<str>, Exceptions>,
 }
 
 impl Present {

@@ -3,6 +3,7 @@
 mod admission;
 mod appliers;
 mod bursts;
+mod classes;
 mod deletions;
 mod fields;
 mod histories;

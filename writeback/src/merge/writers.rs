@@ -18,11 +18,12 @@
 
 use jiff::Timestamp;
 use nsclass_manifests::appliers::Tool;
+use nsclass_shared::names::FIELD_MANAGER;
 use serde_json::{Map, Value};
 
 use super::{
     origin::{Manager, Origin},
-    shape::{PathStep, Shape, is_replicas},
+    shape::{PathStep, Shape, is_collection, is_replicas},
 };
 
 /// The field managers of the controllers of Kubernetes, autoscalers, Argo Rollouts and Reloader.
@@ -82,6 +83,8 @@ impl<'a> Writers<'a> {
     ) -> Self {
         let writer = |name: &String| match name.as_str() {
             known if CONTROLLERS.contains(&known) => Writer::Controller,
+            // On other objects, the fields of our controller are those that a class has left to the team.
+            FIELD_MANAGER if origin.is_host => Writer::Controller,
             known if Tool::of_manager(known).is_some() || ignored.contains(name) => Writer::Applier,
             _ => Writer::Person,
         };
@@ -213,7 +216,7 @@ impl<'a> Writers<'a> {
         }
     }
 
-    /// The value without the fields in it that nobody owns.
+    /// The value without the fields in it that nobody owns, or only a class.
     pub(super) fn owned(&self, path: &mut Vec<PathStep>, value: &Value, live: Option<&Value>) -> Value {
         let shape = if self.is_complete { Shape::of(&[Some(value), live]) } else { None };
         let Some(shape) = shape else {
@@ -226,12 +229,15 @@ impl<'a> Writers<'a> {
         for name in &children.names {
             let Some(child) = children.get(name) else { continue };
             path.push(live.step(shape, name));
-            let is_owned = live.get(name).is_none() || self.of(path, Some(child)) != Writer::Nobody;
+            let is_owned =
+                live.get(name).is_none() || (self.of(path, Some(child)) != Writer::Nobody && !self.is_of_class(path));
             if is_owned {
                 let owned_part = self.owned(path, child, live.get(name));
                 // A list of only injected elements is not an empty list that a person has set.
                 let has_lost_all_elements = owned_part != *child && owned_part.as_array().is_some_and(Vec::is_empty);
-                if !has_lost_all_elements {
+                let has_lost_all_keys =
+                    is_collection(name) && owned_part != *child && owned_part.as_object().is_some_and(Map::is_empty);
+                if !has_lost_all_elements && !has_lost_all_keys {
                     owned_children.push((name, owned_part));
                 }
             }
@@ -240,6 +246,16 @@ impl<'a> Writers<'a> {
 
         let entries = owned_children.into_iter();
         if shape == Shape::Mapping { entries.collect() } else { entries.map(|(_, item)| item).collect() }
+    }
+
+    /// Whether only our controller has set this field of a Namespace, or of the `ServiceAccount` `default`.
+    fn is_of_class(&self, path: &[PathStep]) -> bool {
+        let is_set_by_class = self.managers.iter().any(|(writer, manager)| {
+            *writer == Writer::Controller
+                && manager.name == FIELD_MANAGER
+                && share(&manager.fields, self.object, path) >= Some(Share::Field)
+        });
+        is_set_by_class && !self.has_edited(path) && !self.has_applied(path)
     }
 
     /// Whether an applier set the field or a part of it.

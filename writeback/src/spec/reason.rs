@@ -42,7 +42,7 @@ vocabulary! {
         Conflict,
         /// The agreed state cannot be read or saved. Nothing is pushed until it can.
         StateUnavailable,
-        /// All changes are pushed to the branch.
+        /// All changes are pushed to the branch, unless the message says that edits wait for their commit.
         Pushed,
         /// The condition is False because the object is ready.
         Ready,

@@ -5,11 +5,14 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use jiff::Timestamp;
 use nsclass_manifests::folder::Folder;
-use nsclass_shared::text::{few, first_few};
+use nsclass_shared::{
+    backoff::{jittered, random},
+    text::{few, first_few},
+};
 use tokio::time::Instant;
 
 use super::{
-    Tip, Worker,
+    JITTER, Tip, Worker,
     plan_batch::{BatchPlan, plan_batch},
     surroundings,
 };
@@ -22,11 +25,12 @@ use crate::{
     git::{GitError, NewCommit, Pushed},
     merge::{Agreed, Present},
     report::Notice,
-    spec::failure::Failure,
 };
 
 /// How many times a push is repeated because the branch has moved, before the worker pauses.
 const MAX_ROUNDS: usize = 8;
+/// How long the worker then pauses.
+const OVERTAKEN_DELAY: Duration = Duration::from_secs(5);
 /// How long a replica that is not the leader waits before it checks again.
 const STANDBY_DELAY: Duration = Duration::from_secs(1);
 /// The file mode of new files.
@@ -62,7 +66,7 @@ impl Worker {
     ///
     /// Before it marks objects for a push, it adds to `permits`. The caller holds them until it has saved the result.
     pub(super) async fn flush(&mut self, permits: &mut Vec<Box<dyn Send>>) -> Result<(), GitError> {
-        for _ in 0..MAX_ROUNDS {
+        for attempt in 0..MAX_ROUNDS {
             if self.tip == Tip::Unknown {
                 self.refresh().await?;
             }
@@ -71,6 +75,10 @@ impl Worker {
             let round = self.plan(&present).await?;
             let tip = if round.needs_tip { self.read_tip().await? } else { self.tip.clone() };
             if tip != self.tip {
+                // The first attempt only catches up with the commits since the last poll.
+                if attempt > 0 {
+                    self.report_overtaken();
+                }
                 self.update_to(tip).await?;
                 continue;
             }
@@ -100,14 +108,21 @@ impl Worker {
             }
 
             self.settings.metrics.overtaken();
+            self.report_overtaken();
             let tip = self.read_tip().await?;
             self.update_to(tip).await?;
         }
 
-        Err(GitError {
-            failure: Failure::GitFailed,
-            detail: "the branch received new commits during every attempt to push".to_owned(),
-        })
+        tracing::warn!(repository = %self.key, "the branch received new commits during every attempt to push; retrying");
+        self.not_before = Instant::now() + jittered(OVERTAKEN_DELAY, JITTER, random());
+        Ok(())
+    }
+
+    /// Says `Pending` for the targets with batches, because the next attempts can take long. The server has answered, so
+    /// the error of an earlier push no longer holds.
+    fn report_overtaken(&mut self) {
+        self.push_error = None;
+        self.send_reports();
     }
 
     /// What is true now for each target with a batch. `None` if the API server does not answer.
@@ -270,6 +285,14 @@ impl Worker {
                 first_few(&prepared.not_pruned, ", ")
             );
             reports.notice(key, Notice { is_warning: true, reason: "DocumentKept", message });
+        }
+        if !prepared.left_to_class.is_empty() {
+            let message = format!(
+                "a class now manages {}, so the class decides, and live changes are no longer written to Git. \
+                 To remove an old manifest, first protect its object from pruning: see steps 2 and 4 of docs/move-in.md",
+                first_few(&prepared.left_to_class, ", ")
+            );
+            reports.notice(key, Notice { is_warning: false, reason: "ManagedByClass", message });
         }
 
         for message in prepared.undone {

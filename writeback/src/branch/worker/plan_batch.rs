@@ -97,6 +97,7 @@ impl BatchPlanner<'_> {
             prepared.undone.clone_from(&decided.undone);
             prepared.not_written.clone_from(&decided.not_written);
             prepared.not_pruned.clone_from(&decided.not_pruned);
+            prepared.left_to_class.clone_from(&decided.left_to_class);
 
             let refused: HashSet<_> = prepared.refused.iter().map(|(id, _)| id).collect();
             let agreed = decided.agreed(&key, prepared.folder.as_ref().unwrap_or(&folder), &refused);

@@ -1,11 +1,11 @@
 //! Reports the state of the repository and its targets after each change.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Tip, Worker};
+use super::{Tip, Waiting, Worker};
 use crate::{
-    branch::target_state::TargetState,
-    change::batch::Work,
+    branch::target_state::{Reported, TargetState},
+    change::{TargetKey, batch::Work},
     report::{RepositoryReport, State, StateReason, TargetReport, verdict},
     spec::WritebackReason,
 };
@@ -26,18 +26,54 @@ impl Worker {
             self.settings.reports.repository(&self.key, report);
         }
 
-        let reports: Vec<_> =
-            self.targets.iter().map(|(key, entry)| (key.clone(), Arc::new(self.report(key, entry)))).collect();
+        let unbatched = self.targets_with_unbatched_edits();
+        let reports: Vec<_> = self.targets.iter().map(|(key, entry)| (key.clone(), self.report(key, entry))).collect();
         for (key, report) in reports {
-            let Some(entry) = self.targets.get_mut(&key) else { continue };
-            if entry.reported.as_ref() != Some(&report) {
-                entry.reported = Some(report.clone());
-                self.settings.reports.target(&key, report);
+            // With pending changes, the report already says that they wait, or why they do.
+            let has_waiting_edits = report.pending == 0 && unbatched.contains(&key);
+            self.send_report(&key, Reported { report, has_waiting_edits });
+        }
+    }
+
+    /// Adds to the last report of a target that edits wait, before a fetch or a push can take long (folders.md F80).
+    pub(super) fn report_waiting_edits(&mut self) {
+        let mut keys = self.targets_with_unbatched_edits();
+        let batches = self.batches.iter().filter(|batch| matches!(batch.work, Work::Changes(_)));
+        keys.extend(batches.map(|batch| batch.target.clone()));
+
+        for key in keys {
+            let Some(last) = self.targets.get(&key).and_then(|entry| entry.reported.as_ref()) else { continue };
+            if last.report.pending == 0 && !last.has_waiting_edits {
+                self.send_report(&key, Reported { report: last.report.clone(), has_waiting_edits: true });
             }
         }
     }
 
-    fn report(&self, key: &crate::change::TargetKey, entry: &TargetState) -> TargetReport {
+    /// The targets with changes that are in the open window, or wait for their author.
+    fn targets_with_unbatched_edits(&self) -> BTreeSet<TargetKey> {
+        let without_author = self.waiting.iter().filter_map(|waiting| match waiting {
+            Waiting::Change(change, _) => Some(&change.target),
+            Waiting::Resync(..) => None,
+        });
+        without_author.chain(self.window.target()).cloned().collect()
+    }
+
+    /// Sends the report of a target if it has changed.
+    fn send_report(&mut self, key: &TargetKey, reported: Reported) {
+        let Some(entry) = self.targets.get_mut(key) else { return };
+        if entry.reported.as_ref() == Some(&reported) {
+            return;
+        }
+
+        let mut report = reported.report.clone();
+        if reported.has_waiting_edits {
+            report.synced.message = with_waiting_edits(&report.synced, entry);
+        }
+        entry.reported = Some(reported);
+        self.settings.reports.target(key, Arc::new(report));
+    }
+
+    fn report(&self, key: &TargetKey, entry: &TargetState) -> TargetReport {
         // A deletion in a batch of its own still counts as waiting.
         let batches =
             self.batches.iter().filter(|batch| batch.target == *key && !matches!(batch.work, Work::Deletions(_)));
@@ -91,8 +127,17 @@ impl Worker {
             );
         }
 
-        let coverage = entry.judged.as_ref().map(|judged| entry.agreed.coverage(&judged.folder)).unwrap_or_default();
-        state(Some(true), WritebackReason::Pushed, format!("all changes are pushed; {coverage}"))
+        state(Some(true), WritebackReason::Pushed, format!("all changes are pushed; {}", entry.coverage()))
+    }
+}
+
+/// The message of a state while edits wait for their commit. It does not count them, because each new message costs a
+/// write of the status.
+fn with_waiting_edits(synced: &State, entry: &TargetState) -> String {
+    if synced.reason == StateReason::Writeback(WritebackReason::Pushed) {
+        format!("edits are waiting for their commit; {}", entry.coverage())
+    } else {
+        format!("{}. New edits are waiting for their commit", synced.message)
     }
 }
 

@@ -8,7 +8,11 @@ use kube::{
     core::{PartialObjectMeta, Resource},
 };
 use nsclass_manifests::{folder::Folder, identity::LiveId};
-use nsclass_shared::runtime::{KeepManagedFields, Scoped, ScopedClient};
+use nsclass_shared::{
+    names::CLASS_LABEL,
+    reconcile::namespace::Exceptions,
+    runtime::{KeepManagedFields, Scoped, ScopedClient},
+};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
@@ -71,16 +75,7 @@ impl Worker {
 pub(super) async fn ask(client: &ScopedClient, entry: &TargetState, present: &mut Present) -> Result<(), StoreError> {
     let Some(judged) = entry.writable() else { return Ok(()) };
 
-    let deleted_ids = entry.agreed.records.keys().filter(|id| present.is_deleted(id));
-    for name in deleted_ids.filter_map(|id| id.namespace.clone()).collect::<BTreeSet<_>>() {
-        let found: Option<PartialObjectMeta<Namespace>> =
-            get(client, None, Namespace::url_path(&(), None), &name).await?;
-        let uid = found
-            .map(|namespace| namespace.metadata)
-            .filter(|metadata| metadata.deletion_timestamp.is_none())
-            .and_then(|metadata| metadata.uid);
-        present.namespaces.insert(name, uid);
-    }
+    read_namespaces(client, entry, &judged.folder, present).await?;
 
     // The watch says nothing about an object that is back without the labels that its rule selects.
     for (id, what) in present.objects.iter_mut().filter(|(_, what)| matches!(what, What::Delete)) {
@@ -113,6 +108,37 @@ pub(super) async fn ask(client: &ScopedClient, entry: &TargetState, present: &mu
                 present.converted.insert(id.clone(), Origin::cleaned(&converted).into());
             }
         }
+    }
+    Ok(())
+}
+
+/// Reads the namespaces that have lost an object, or have one that could get a new document.
+async fn read_namespaces(
+    client: &ScopedClient,
+    entry: &TargetState,
+    folder: &Folder,
+    present: &mut Present,
+) -> Result<(), StoreError> {
+    let deleted_ids = entry.agreed.records.keys().filter(|id| present.is_deleted(id));
+    let new_ids = present.objects.iter().filter_map(|(id, what)| match what {
+        What::Put(object) if folder.find(id).is_none() && !Origin::attached(object).is_derived => Some(id),
+        _ => None,
+    });
+    let names: BTreeSet<_> = deleted_ids.chain(new_ids).filter_map(|id| id.namespace.clone()).collect();
+
+    for name in names {
+        let found: Option<PartialObjectMeta<Namespace>> =
+            get(client, None, Namespace::url_path(&(), None), &name).await?;
+        let metadata = found.map(|namespace| namespace.metadata).unwrap_or_default();
+
+        let labels = metadata.labels.unwrap_or_default();
+        if labels.get(CLASS_LABEL).is_some_and(|class| !class.is_empty()) {
+            let exceptions = Exceptions::of(&labels, &metadata.annotations.unwrap_or_default());
+            present.class_exceptions.insert(name.clone(), exceptions);
+        }
+
+        let uid = if metadata.deletion_timestamp.is_none() { metadata.uid } else { None };
+        present.namespaces.insert(name, uid);
     }
     Ok(())
 }

@@ -18,7 +18,7 @@ use nsclass_manifests::{
     scan::scan,
     source::MapSource,
 };
-use nsclass_shared::scope::Selector;
+use nsclass_shared::{reconcile::namespace::Exceptions, scope::Selector};
 use serde_json::{Value, json};
 
 use crate::{
@@ -49,6 +49,9 @@ pub(super) struct World {
     pub(super) notes: Vec<String>,
     pub(super) not_written: Vec<String>,
     pub(super) not_pruned: Vec<LiveId>,
+    pub(super) left_to_class: Vec<LiveId>,
+    /// The exceptions of the namespace, if it has a class.
+    pub(super) class_exceptions: Option<Exceptions>,
     pub(super) basis: Basis,
     pub(super) autoscaled: Option<Vec<(String, String)>>,
     /// The kustomization of the folder, if it has one.
@@ -102,6 +105,8 @@ impl World {
             notes: vec![],
             not_written: vec![],
             not_pruned: vec![],
+            left_to_class: vec![],
+            class_exceptions: None,
             basis: Basis { namespace_uid: Some("first".into()), selection: Selection(vec![Selector::default()]) },
             autoscaled: Some(vec![]),
             kustomization: None,
@@ -179,6 +184,7 @@ impl World {
         present.window = WINDOW;
         present.namespaces.insert("pay".into(), self.basis.namespace_uid.clone());
         present.autoscaled.insert("pay".into(), self.autoscaled.clone());
+        present.class_exceptions.extend(self.class_exceptions.clone().map(|exceptions| ("pay".into(), exceptions)));
         let present = &present;
         let basis = Arc::new(self.basis.clone());
         let inputs = Inputs {
@@ -201,6 +207,7 @@ impl World {
         self.notes.extend(decided.undone.iter().map(|warning| format!("warning: {warning}")).chain(decided.notes));
         self.not_written.extend(decided.not_written);
         self.not_pruned.extend(decided.not_pruned);
+        self.left_to_class.extend(decided.left_to_class);
         self.refused.extend(prepared.refused.iter().map(|(id, refused)| format!("{id}: {}", refused.message)));
         let documents = after.tree().files().flat_map(|file| after.values(&file.path).unwrap());
         self.git = documents.map(|(_, document)| (id(&document).name.to_string(), document)).collect();
