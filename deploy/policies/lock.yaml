@@ -89,7 +89,7 @@ spec:
   policyName: nsclass-lock
   validationActions: [Deny]
   matchResources:
-    # `cargo generate` writes these rules from shared/src/class/rank.rs.
+    # `cargo generate` writes these rules from shared/src/identity/rank.rs.
     resourceRules:
     - apiGroups: [""]
       apiVersions: ["*"]

@@ -32,7 +32,6 @@ mod overrides;
 pub mod path;
 mod placement;
 pub mod policy;
-pub mod rank;
 mod read;
 pub mod render;
 mod repeat;
@@ -64,6 +63,7 @@ pub use read::{MAX_AT_ONCE, ReadClass, Spec, Unreadable};
 pub use repeat::Repeat;
 pub use settings::{IncludedKeys, ItemSettings};
 
+pub use crate::identity::rank;
 use crate::{
     api::{FieldId, NamespaceMetadata, Revision, v1alpha1::ClassSpec},
     class::{

@@ -4,6 +4,7 @@
 //! version (class.md C17). [`Gvk`] includes it, for requests and messages.
 
 mod gvk;
+pub mod rank;
 
 use std::{cmp::Ordering, fmt};
 

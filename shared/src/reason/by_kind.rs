@@ -1,10 +1,7 @@
 //! Remedies that fit only some kinds (class.md C37). None of them deletes an object of a kind that holds data.
 
 use super::Reason;
-use crate::{
-    class::rank::Rank,
-    identity::{GroupKind, is_built_in},
-};
+use crate::identity::{GroupKind, is_built_in, rank::Rank};
 
 /// Some kinds, and their name in the manual.
 #[derive(Clone, Copy)]

@@ -12,7 +12,7 @@ use crate::{
 
 const POLICY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/policies/lock.yaml");
 /// The rest of the file after this line is generated.
-const MARK: &str = "    # `cargo generate` writes these rules from shared/src/class/rank.rs.\n";
+const MARK: &str = "    # `cargo generate` writes these rules from shared/src/identity/rank.rs.\n";
 
 pub(crate) fn policy() -> Result<Vec<GeneratedFile>> {
     let text = fs::read_to_string(POLICY).with_context(|| format!("cannot read {POLICY}"))?;
