@@ -32,7 +32,7 @@ pub(crate) struct Handover(BTreeMap<Step, BTreeSet<String>>);
 impl Handover {
     /// Adds an object, given its metadata and that of its item. The `assumed` tools count without any sign of them.
     pub(crate) fn add(&mut self, object: &ObjectIdentity, live: &Value, item: &Value, assumed: &BTreeSet<Applier>) {
-        let name = format!("{} in {}", object.readable(), object.namespace.as_deref().unwrap_or("the cluster"));
+        let name = name_of(object);
         let appliers = Applier::ALL.into_iter().filter(|applier| assumed.contains(applier) || applier.tracks(live));
         let unknown_managers = other_managers(live).map(|(manager, _)| Step::Unknown(manager.to_owned()));
         let mut steps: Vec<Step> =
@@ -46,6 +46,13 @@ impl Handover {
 
         for step in steps {
             self.0.entry(step).or_default().insert(name.clone());
+        }
+    }
+
+    /// Adds an object that no class takes over. Its manifest can stay in Git, but a Helm release goes as a whole.
+    pub(crate) fn add_unmanaged(&mut self, object: &ObjectIdentity, live: &Value, assumed: &BTreeSet<Applier>) {
+        if assumed.contains(&Applier::Helm) || Applier::Helm.tracks(live) {
+            self.0.entry(Step::Deletes(Applier::Helm)).or_default().insert(name_of(object));
         }
     }
 
@@ -109,6 +116,10 @@ impl Handover {
             }
         })
     }
+}
+
+fn name_of(object: &ObjectIdentity) -> String {
+    format!("{} in {}", object.readable(), object.namespace.as_deref().unwrap_or("the cluster"))
 }
 
 /// What is left to do for an object with the metadata `live`. Only the metadata of the class's `item` counts as

@@ -1,7 +1,11 @@
 //! Existing namespaces move into a class, and a pull request changes one of them (class.md C86, C93, C94).
 
 use anyhow::{Context, Result, ensure};
-use kube::api::{Patch, PatchParams};
+use k8s_openapi::api::rbac::v1::RoleBinding;
+use kube::{
+    Api,
+    api::{ListParams, Patch, PatchParams},
+};
 use nsclass_testkit::{
     Identity, ScratchDir, World, assets, eventually,
     hand_kept::{self, LABEL, TEAMS},
@@ -126,6 +130,122 @@ async fn c93_kubectl_removes_no_key_with_a_patch_unless_the_plan_says_so() -> Re
             world.namespaces().patch(name, &PatchParams::default(), &Patch::Merge(&back)).await?;
         }
     }
+    Ok(())
+}
+
+/// Four namespaces as Helm has made them from a chart, with the team in a label. Returns their selector.
+async fn create_releases(world: &Stage) -> Result<String> {
+    for team in TEAMS {
+        let name = world.name(team);
+        let labels =
+            json!({ LABEL: world.name("chart"), "example.com/team": team, "app.kubernetes.io/managed-by": "Helm" });
+        let annotations = json!({
+            "meta.helm.sh/release-name": team, "helm.sh/resource-policy": "keep", "contact": "\"Zoë\": #ops\nat night",
+        });
+        let metadata = json!({ "name": name, "labels": labels, "annotations": annotations });
+        let namespace = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata });
+        world.namespaces().patch(&name, &PatchParams::apply("helm"), &Patch::Apply(namespace)).await?;
+
+        let binding = json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
+            "metadata": { "name": format!("{team}-admins"), "namespace": name },
+            "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "admin" },
+            "subjects": [{ "kind": "Group", "name": format!("{team}-devs") }],
+        });
+        world.cp.apply_yaml(&binding.to_string()).await?;
+    }
+    Ok(format!("{LABEL}={}", world.name("chart")))
+}
+
+/// Waits until the only role binding of a namespace is that of this team.
+async fn admits_only(world: &Stage, short: &str, team: &str) -> Result<()> {
+    let bindings = Api::<RoleBinding>::namespaced(world.client(), &world.name(short));
+    eventually(format!("{short} admits only {team}"), async || {
+        let found = json!(bindings.list(&ListParams::default()).await?.items);
+        ensure!(found[1].is_null() && found[0]["metadata"]["name"] == format!("{team}-admins"), "{found}");
+        let subjects = &found[0]["subjects"];
+        ensure!(subjects[1].is_null() && subjects[0]["name"] == format!("{team}-devs"), "{found}");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c93_the_class_from_a_chart_serves_a_new_team_with_one_key() -> Result<()> {
+    let world = Stage::open("c93-chart").await?;
+    let selector = create_releases(&world).await?;
+    let import = ["import", "namespaces", "-l", &selector, "--name", &world.name("std")];
+    let (_, output) = nsclass(world.cp, &Identity::Admin, &import).await?;
+
+    hand_kept::apply(&world.client(), &output).await?;
+    for team in TEAMS {
+        world.ready(team, "std").await?;
+        admits_only(&world, team, team).await?;
+    }
+
+    world.namespace("new").of_class("std").annotation("var.nsclass.io/team", "blue").create().await?;
+    admits_only(&world, "new", "blue").await?;
+
+    // The report says that a change of the input replaces the object. `onDelete: Orphan` must not keep the old team in.
+    let other_team = json!({ "metadata": { "annotations": { "var.nsclass.io/team": "red" } } });
+    world.namespaces().patch(&world.name("search"), &PatchParams::default(), &Patch::Merge(other_team)).await?;
+    admits_only(&world, "search", "red").await
+}
+
+/// Runs the guide's command that writes the manifests of Namespaces, for those that also match `selector`.
+fn write_manifests(world: &Stage, directory: &std::path::Path, selector: &str) -> Result<()> {
+    let page = include_str!("../../../docs/reference/rare-changes.md");
+    let (_, section) = page.split_once("## Write manifests for existing Namespaces").context("no such section")?;
+    let block = section.split("```").nth(1).and_then(|block| block.strip_prefix("sh\n")).context("no command")?;
+    // Other tests have namespaces on this control plane.
+    let script = block.replacen("selector='", &format!("selector='{selector},"), 1);
+
+    let path = format!("{}:{}", assets::find(&assets::KUBECTL)?.display(), std::env::var("PATH")?);
+    let mut shell = std::process::Command::new("sh");
+    shell.env("PATH", path).env("HOME", directory);
+    shell.env("KUBECONFIG", world.cp.kubeconfig("c94-manifests", &Identity::Admin)?);
+    let done = shell.current_dir(directory).args(["-ec", &script]).output()?;
+    ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+    Ok(())
+}
+
+#[tokio::test]
+async fn c94_the_guide_writes_namespaces_without_what_helm_or_the_controller_has_set() -> Result<()> {
+    let world = Stage::open("c94-manifests").await?;
+    let dir = ScratchDir::new("nsclass-move-in-")?;
+    let selector = create_releases(&world).await?;
+    let import = ["import", "namespaces", "-l", &selector, "--name", &world.name("std")];
+    let (_, output) = nsclass(world.cp, &Identity::Admin, &import).await?;
+    let with_label = output.replacen("\nspec:\n", "\nspec:\n  namespaceMetadata: { labels: { mesh: enabled } }\n", 1);
+    hand_kept::apply(&world.client(), &with_label).await?;
+    for team in TEAMS {
+        world.ready(team, "std").await?;
+    }
+    let live = json!(world.namespaces().get(&world.name("search")).await?);
+    ensure!(live["metadata"]["labels"]["mesh"] == "enabled", "{live}");
+
+    write_manifests(&world, dir.path(), &selector)?;
+
+    let folder = dir.path().join("namespaces");
+    ensure!(std::fs::read_dir(&folder)?.count() == TEAMS.len());
+    let text = std::fs::read_to_string(folder.join(format!("{}.yaml", world.name("search"))))?;
+    let metadata = json!({
+        "name": world.name("search"),
+        "labels": { LABEL: world.name("chart"), "example.com/team": "search", "nsclass.io/name": world.name("std") },
+        "annotations": {
+            "kustomize.toolkit.fluxcd.io/prune": "disabled",
+            "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+            "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+            "contact": live["metadata"]["annotations"]["contact"],
+            "var.nsclass.io/team": "search",
+        },
+    });
+    let expected = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata });
+    ensure!(serde_saphyr::from_str::<Value>(&text)? == expected, "{text}");
+
+    let plan = ["plan", "-R", "-f", folder.to_str().context("a path")?];
+    let (code, said) = nsclass(world.cp, &Identity::Admin, &plan).await?;
+    ensure!(code == 0, "{said}");
     Ok(())
 }
 

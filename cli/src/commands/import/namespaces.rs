@@ -9,11 +9,15 @@
 
 mod class;
 mod files;
+mod groups;
 mod inputs;
 mod item;
 mod keys;
 mod kinds;
+mod labels;
 mod omissions;
+mod origins;
+mod patterns;
 mod peers;
 mod platform;
 mod proof;

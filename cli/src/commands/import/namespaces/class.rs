@@ -3,29 +3,30 @@
 //! An **item** is one manifest in the class. Its **members** are the existing objects that it should reproduce. A
 //! **place** is a namespace that can get the new class, with its objects.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use anyhow::{Context, Result};
-use kube::ResourceExt;
 use nsclass_manifests::edit::new_file;
 use nsclass_shared::{
     class::{
         ReadClass, budget::MAX_ITEMS, finding::Finding, guarded::GuardedKeys, policy::Policy, rank::Rank,
         schema::Schemas,
     },
-    identity::{GroupKind, Gvk, ObjectIdentity},
+    identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names::{FOR_EACH_ANNOTATION, WHEN_ANNOTATION},
 };
 use serde_json::{Value, json};
 
 use super::{
+    groups::{groups, members},
     inputs::{MAX_INPUTS, declarations},
     item::{Item, When},
     keys::{Keys, reference},
+    labels,
     peers::may_admit_team,
-    platform::{Member, Place, Platform},
-    votes::{is_common, spellings, tally},
+    platform::{Place, Platform},
+    votes::{is_common, is_frequent},
 };
 use crate::{
     applier::{Applier, apply_commands, has_options},
@@ -37,37 +38,10 @@ const WIDTH: usize = 120;
 /// The keys that come first in a map.
 const LEADING_KEYS: [&str; 7] = [FOR_EACH_ANNOTATION, "apiVersion", "apiGroup", "kind", "metadata", "name", "type"];
 
-/// The objects with one kind and one template for their name. Those that the files do not define have no value.
-pub(super) type Groups<'p> = BTreeMap<(GroupKind, String), Vec<(&'p Place, &'p ObjectIdentity, Option<&'p Value>)>>;
-
 /// The class as it is printed, and what that text says.
 pub(super) struct Class {
     pub(super) text: String,
     pub(super) object: Value,
-}
-
-pub(super) fn groups<'p>(places: &[&'p Place]) -> Groups<'p> {
-    let objects =
-        || places.iter().flat_map(|place| place.objects.iter().map(move |(id, object)| (*place, id, object.as_ref())));
-    let names = |place: &Place, object: &ObjectIdentity| {
-        let kind = object.group_kind();
-        spellings(&object.name, &place.name).into_iter().map(move |name| (kind.clone(), name))
-    };
-    let votes = tally(objects().flat_map(|(place, object, _)| names(place, object)));
-
-    let mut groups = Groups::new();
-    for (place, object, value) in objects() {
-        let name = names(place, object).min_by_key(|name| std::cmp::Reverse(votes[name]));
-        if let Some(name) = name {
-            groups.entry(name).or_default().push((place, object, value));
-        }
-    }
-    groups
-}
-
-/// Whether so many of `all` namespaces make something frequent.
-pub(super) fn is_frequent(some: usize, all: usize) -> bool {
-    some * 10 >= all && (some >= 3 || some * 2 > all)
 }
 
 /// The items for these namespaces, and why frequent objects cannot be items. Objects in `wrong` are not reproduced.
@@ -76,44 +50,42 @@ pub(super) fn items<'p>(
     places: &[&'p Place],
     wrong: &BTreeSet<&ObjectIdentity>,
 ) -> (Vec<Item<'p>>, Vec<String>) {
-    let taken_keys =
-        places.iter().flat_map(|place| place.namespace.labels().keys().chain(place.namespace.annotations().keys()));
-    let mut keys = Keys(taken_keys.cloned().collect());
+    let mut keys = Keys::of(places.iter().map(|place| &place.namespace));
+    keys.0.extend(platform.origins.values().cloned());
 
     // Count also the namespaces that get nothing from the class. Otherwise one team's objects could look common.
     let selected = platform.places.len();
-    let mut groups = Vec::from_iter(groups(places));
+    let mut groups = Vec::from_iter(groups(places, selected));
     groups.retain(|(_, objects)| is_frequent(objects.len(), selected));
     groups.sort_by_key(|(_, objects)| std::cmp::Reverse(objects.len()));
 
     let mut items = Vec::<Item<'p>>::new();
     let mut refused = Vec::new();
     for ((kind, name), objects) in groups.into_iter().take(MAX_ITEMS) {
-        let candidates = objects.iter().filter(|(_, identity, _)| !wrong.contains(identity));
-        let members = candidates.filter_map(|(place, identity, object)| {
-            Some(Member { identity, namespace: &place.name, object: (*object)?, keys: Vec::new() })
-        });
+        let mut members = members(&objects);
+        members.retain(|member| !wrong.contains(member.identity));
 
         // An item that is left out must not use up the names of keys.
         let mut keys_with_item = keys.clone();
-        let item = Item::of(&kind, &name, members.collect(), selected, &mut keys_with_item);
+        let item = Item::of(&kind, &name, members, selected, &mut keys_with_item);
         let Some(mut item) = item.filter(|item| is_frequent(item.members.len(), selected)) else { continue };
         if let Some(Finding { message, .. }) = mistake(&item, platform.is_live) {
             refused.push(format!("{}: {message}", item.title()));
             continue;
         }
         // Leave room for one more input, which the condition of the item may need.
-        if declarations(items.iter().chain([&item]), 0).len() >= MAX_INPUTS {
+        if declarations(items.iter().chain([&item]), &[]).len() >= MAX_INPUTS {
             refused.push(format!("{}: a class can have at most {MAX_INPUTS} inputs", item.title()));
             continue;
         }
         keys = keys_with_item;
 
-        item.when = condition(&item, &items, objects.len(), selected, &mut keys);
+        item.when = condition(&item, &items, places, objects.len(), selected, &mut keys);
         annotate(&mut item, &platform.appliers);
         items.push(item);
     }
 
+    labels::share(&mut items, &mut keys);
     items.sort_by_key(|item| (item.when != When::Always, Rank::of(&item.kind.group, &item.kind.kind)));
     (items, refused)
 }
@@ -122,6 +94,7 @@ pub(super) fn items<'p>(
 fn condition(
     item: &Item<'_>,
     earlier_items: &[Item<'_>],
+    places: &[&Place],
     with_object: usize,
     selected: usize,
     keys: &mut Keys,
@@ -131,19 +104,23 @@ fn condition(
     } else {
         item.members.len() * 2 > selected
     };
-    if is_usual && is_common(with_object, selected) {
+    let is_for_all = is_usual && is_common(with_object, selected);
+    // An exception names its object, so it cannot help a namespace that lacks an input in the name.
+    let is_covered =
+        |place: &&Place| item.members.contains_key(place.name.as_str()) || item.exception_in(place).is_some();
+    if is_for_all && places.iter().all(is_covered) {
         return When::Always;
     }
 
     let is_guardrail = |item: &Item<'_>| Rank::of(&item.kind.group, &item.kind.kind) == Rank::Restriction;
     let mut new_key = || keys.take(&[&item.name, &format!("{}-{}", item.name, item.kind.kind)]);
-    if is_usual && is_guardrail(item) {
+    if is_for_all || (is_usual && is_guardrail(item)) {
         return When::Unless(new_key());
     }
 
     // A role and its binding share a label.
     let twin = earlier_items.iter().find(|other| {
-        other.when != When::Always
+        matches!(other.when, When::Only(_))
             && other.name == item.name
             && !is_guardrail(other)
             && other.members.keys().eq(item.members.keys())
@@ -156,7 +133,7 @@ fn condition(
 
 /// Why the operator or the API server would refuse an item. What an API server has stored fits its schema.
 fn mistake(item: &Item<'_>, is_live: bool) -> Option<Finding> {
-    let spec = json!({ "inputs": declarations([item], 0), "resources": [item.manifest] });
+    let spec = json!({ "inputs": declarations([item], &[]), "resources": [item.manifest] });
     let class = ReadClass::of_value("imported", spec).ok()?;
     let findings = class.validate(&Policy::default(), &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
     let error = findings.into_iter().find(Finding::is_error);
@@ -192,7 +169,7 @@ pub(super) fn about_patches() -> String {
 }
 
 impl Class {
-    pub(super) fn new(name: &str, items: &[Item<'_>], namespaces: usize) -> Result<Self> {
+    pub(super) fn new(name: &str, items: &[Item<'_>], places: &[&Place]) -> Result<Self> {
         let mut text = format!(
             "apiVersion: nsclass.io/v1alpha1\nkind: NamespaceClass\nmetadata: {{ name: {} }}\nspec:\n  adoption: Adopt\n  \
              # The objects stay when a namespace leaves the class. When you have moved for good, set Refuse above and Delete here.\n  \
@@ -200,7 +177,7 @@ impl Class {
             flow(&json!(name))
         );
 
-        let inputs = declarations(items, namespaces);
+        let inputs = declarations(items, places);
         if !inputs.is_empty() {
             text.extend(["\n  inputs:", &block(&inputs.into(), 4)]);
         }

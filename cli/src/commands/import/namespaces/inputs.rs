@@ -4,18 +4,19 @@ use nsclass_shared::api::InputType;
 use serde_json::{Map, Value, json};
 
 use super::{
-    item::{Item, Key, When},
+    item::{Item, Key, Purpose, When},
     keys::input_name,
+    platform::Place,
     votes::literal,
 };
 
 /// The most inputs of a class.
 pub(super) const MAX_INPUTS: usize = 100;
 
-/// The value of `spec.inputs` for a class that this many namespaces get.
+/// The value of `spec.inputs` for a class that these namespaces get.
 pub(super) fn declarations<'i, 'p: 'i>(
     items: impl IntoIterator<Item = &'i Item<'p>>,
-    namespaces: usize,
+    places: &[&Place],
 ) -> Map<String, Value> {
     let mut all = Map::new();
     for item in items {
@@ -25,8 +26,17 @@ pub(super) fn declarations<'i, 'p: 'i>(
             let holders = item.members.values().filter(|member| member.keys.iter().any(|(name, _)| *name == key.name));
             // A policy with an empty list of peers still isolates, and needs none of the other keys of a peer.
             let is_needed = key.kind == InputType::List || !has_list;
-            let is_required = is_needed && item.when == When::Always && holders.count() == namespaces;
-            all.insert(input_name(&key.name).to_owned(), declaration(key, is_required));
+            let is_required = if key.purpose == Purpose::Origin {
+                !places.is_empty() && places.iter().all(|place| place.values.contains_key(&key.name))
+            } else {
+                is_needed && item.when == When::Always && holders.count() == places.len()
+            };
+
+            // Several items can have the key. It is required if one of them requires it.
+            let name = input_name(&key.name);
+            if is_required || !all.contains_key(name) {
+                all.insert(name.to_owned(), declaration(key, is_required));
+            }
         }
         if let When::Only(key) | When::Unless(key) = &item.when {
             let default = matches!(item.when, When::Unless(_));

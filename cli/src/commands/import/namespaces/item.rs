@@ -10,48 +10,53 @@ use nsclass_shared::{
     api::InputType,
     class::path::{FieldPath, Step},
     identity::GroupKind,
-    names::FOR_EACH_ANNOTATION,
+    names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX},
     reconcile::namespace::content::content,
 };
 use serde_json::{Value, json};
 
 use super::{
-    keys::{Keys, reference},
-    peers,
-    platform::Member,
+    keys::{Keys, expression, is_of_tool, reference},
+    patterns, peers,
+    platform::{Member, Place},
     stored::{has_quantities, quantity},
     subjects,
-    votes::{FEWEST_FOR_FIXED, NAME, commonest, elect, is_common, literal, spellings_of},
+    votes::{
+        FEWEST_FOR_FIXED, LONGEST_VALUE, NAME, commonest, elect, is_common, literal, readable, replace_inputs,
+        spellings_of,
+    },
 };
 use crate::applier::Applier;
 
 /// Fields that say what the other values mean. An object in which one of them differs has another shape.
 const OF_SHAPE: [&str; 8] = ["type", "kind", "apiGroup", "protocol", "operator", "key", "scopeName", "rules"];
-/// The longest value of a key.
-const LONGEST_VALUE: usize = 1024;
-/// Parts of the labels and annotations by which other tools track their objects. Files have no field managers to tell.
-pub(super) const OF_TOOLS: [&str; 14] = [
-    "fluxcd.io/",
-    "kapp.k14s.io/",
-    "tanka.dev/",
-    "applyset.kubernetes.io/",
-    "config.k8s.io/",
-    "configmanagement.gke.io/",
-    "configsync.gke.io/",
-    "argocd.argoproj.io/",
-    "helm.sh/",
-    "kubectl.kubernetes.io/",
-    "nsclass.io/",
-    "openshift.io/",
-    "app.kubernetes.io/managed-by",
-    "app.kubernetes.io/instance",
-];
 
 /// A value that differs between namespaces.
 pub(super) struct Key {
     pub(super) name: String,
     pub(super) kind: InputType,
     pub(super) default: Option<String>,
+    pub(super) purpose: Purpose,
+}
+
+/// What a key holds, and so which items can share it.
+#[derive(PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// One field or list of one item.
+    Field,
+    /// This label of the objects.
+    Label(String),
+    /// A copy of a label or an annotation of the Namespace. It has no default, which would be the value of another team.
+    Origin,
+}
+
+impl Purpose {
+    fn of_field(path: &FieldPath) -> Self {
+        match path.steps() {
+            [_, _, Step::Key(label)] if path.starts_with(&["metadata", "labels"]) => Self::Label(label.clone()),
+            _ => Self::Field,
+        }
+    }
 }
 
 /// What a namespace gets that lacks the key of a field.
@@ -137,6 +142,11 @@ impl<'p> Item<'p> {
 
         let mut keys = Vec::new();
         for path in &paths {
+            if let Some(pattern) = pattern_for_field(&mut members, path) {
+                *path.find_mut(&mut manifest)? = json!(pattern);
+                continue;
+            }
+
             let mut peer = peers::peer_of(kind, path);
             if peer.is_some() && members.iter().any(|member| peers::is_negated(member.object, path)) {
                 peer = None;
@@ -147,7 +157,12 @@ impl<'p> Item<'p> {
             let new_key_index = keys.len();
             let value = template_for_field(&mut members, path, rule, |kind_of_key, default| {
                 let field = if path.matches(&["roleRef", "name"]) { &FieldPath::of(["role"]) } else { path };
-                keys.push(Key { name: key_names.for_field(&kind.kind, name, field), kind: kind_of_key, default });
+                keys.push(Key {
+                    name: key_names.for_field(&kind.kind, name, field),
+                    kind: kind_of_key,
+                    default,
+                    purpose: Purpose::of_field(path),
+                });
                 keys[keys.len() - 1].name.clone()
             });
             *path.find_mut(&mut manifest)? = value?;
@@ -162,6 +177,7 @@ impl<'p> Item<'p> {
                     name: key_names.take(&[&format!("{name}-{what}")]),
                     kind: InputType::List,
                     default: None,
+                    purpose: Purpose::Field,
                 });
                 keys[keys.len() - 1].name.clone()
             });
@@ -172,6 +188,7 @@ impl<'p> Item<'p> {
         manifest["kind"] = first_object["kind"].clone();
         manifest["metadata"]["name"] = json!(name);
         copy_argo_cd_options(&members, &mut manifest);
+        keys.extend(keys_of_patterns(&mut members, &manifest));
 
         let members = members.into_iter().map(|member| (member.namespace, member)).collect();
         Some(Self { kind: kind.clone(), name: name.to_owned(), manifest, members, keys, when: When::Always })
@@ -179,13 +196,36 @@ impl<'p> Item<'p> {
 
     /// `Kind name`, for people.
     pub(super) fn title(&self) -> String {
-        format!("{} {}", self.kind.kind, self.name.replace(NAME, "NAMESPACE"))
+        format!("{} {}", self.kind.kind, readable(&self.name))
     }
 
-    /// The name of its object in a namespace.
-    pub(super) fn name_in(&self, namespace: &str) -> String {
-        self.name.replace(NAME, namespace).replace(r#"{{ "{{" }}"#, "{{")
+    /// The name of its object in a namespace. `None` if the namespace lacks an input that the name has.
+    pub(super) fn name_in(&self, place: &Place) -> Option<String> {
+        let value_of = |input: &str| place.values.get(&format!("{GUARDED_PREFIX}{input}")).cloned();
+        let name = replace_inputs(&self.name.replace(NAME, &place.name), value_of)?;
+        Some(name.replace(r#"{{ "{{" }}"#, "{{"))
     }
+
+    /// The entry of `nsclass.io/except` for its object in a namespace. `None` if no entry can name the object.
+    pub(super) fn exception_in(&self, place: &Place) -> Option<String> {
+        let name = self.name_in(place).filter(|name| !name.contains([',', '\n']))?;
+        Some(format!("{}/{name}", self.kind.kind))
+    }
+}
+
+/// The keys that the patterns in a manifest read. Each member gets its values. There must be a member.
+fn keys_of_patterns(members: &mut [Member<'_>], manifest: &Value) -> Vec<Key> {
+    let text = manifest.to_string();
+    let first_place = members[0].place;
+
+    let mut keys = Vec::new();
+    for name in first_place.values.keys().filter(|name| text.contains(&expression(name))) {
+        for member in members.iter_mut() {
+            member.keys.extend(member.place.values.get(name).map(|value| (name.clone(), value.clone())));
+        }
+        keys.push(Key { name: name.clone(), kind: InputType::String, default: None, purpose: Purpose::Origin });
+    }
+    keys
 }
 
 /// The content, labels and annotations of an object, without the subjects of a binding and the marks of other tools.
@@ -195,7 +235,7 @@ fn body(kind: &GroupKind, object: &Value) -> Option<Value> {
 
     for map in ["labels", "annotations"] {
         let entries = object["metadata"][map].as_object().into_iter().flatten();
-        for (key, value) in entries.filter(|(key, _)| !OF_TOOLS.iter().any(|part| key.contains(part))) {
+        for (key, value) in entries.filter(|(key, _)| !is_of_tool(key)) {
             body["metadata"][map][key] = value.clone();
         }
     }
@@ -262,6 +302,28 @@ fn can_vary(path: &FieldPath) -> bool {
     }
 }
 
+/// The pattern that gives a text field in nine tenths of the members. The other members are dropped.
+fn pattern_for_field(members: &mut Vec<Member<'_>>, path: &FieldPath) -> Option<String> {
+    // An amount keeps an input of its own, with a type and a default.
+    if is_amount(members.first()?.object, path) {
+        return None;
+    }
+
+    let spellings_in =
+        |member: &Member<'_>| Some(patterns::spellings(path.find(member.object)?.as_str()?, member.place));
+    let spellings: Vec<_> = members.iter().map(spellings_in).collect::<Option<_>>()?;
+    let pattern = patterns::elect(&spellings)?.template;
+
+    // `retain` visits each member once, in order.
+    let mut member_spellings = spellings.iter();
+    members.retain(|_| member_spellings.next().is_some_and(|spellings| spellings.contains(&pattern)));
+    Some(pattern)
+}
+
+fn is_amount(object: &Value, path: &FieldPath) -> bool {
+    has_quantities(object) && (path.matches(&["spec", "hard", "*"]) || path.matches(&["spec", "limits", "*", "*", "*"]))
+}
+
 /// The value or template for one field. Members get the key that `new_key` names for a type and a default, or are
 /// dropped.
 fn template_for_field(
@@ -272,8 +334,7 @@ fn template_for_field(
 ) -> Option<Value> {
     let value_of = |member: &Member<'_>| path.find(member.object).cloned().unwrap_or_default();
     let text = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let is_quantity = has_quantities(members.first()?.object)
-        && (path.matches(&["spec", "hard", "*"]) || path.matches(&["spec", "limits", "*", "*", "*"]));
+    let is_quantity = is_amount(members.first()?.object, path);
 
     let votes = |member: &Member<'_>| spellings_of(&value_of(member), member.namespace);
     let (usual_template, _) = elect(members.iter().map(votes))?;

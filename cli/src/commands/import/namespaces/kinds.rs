@@ -6,14 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
-use nsclass_shared::{names::NAMESPACE_NAME_LABEL, reconcile::namespace::content::content};
+use nsclass_shared::{identity::GroupKind, names::NAMESPACE_NAME_LABEL, reconcile::namespace::content::content};
 use serde::Serialize;
 
 use super::{
-    class::{groups, is_frequent},
-    item::shape,
+    groups::{Object, groups, members},
+    item::{Item, shape},
+    keys::Keys,
     platform::Place,
-    votes::{commonest, tally},
+    stored::has_quantities,
+    votes::{commonest, is_frequent, tally},
 };
 
 /// Namespaces with the same frequent objects.
@@ -56,16 +58,19 @@ pub(super) fn kinds(places: &[Place]) -> Vec<Kind> {
     kinds.into_iter().enumerate().map(kind).collect()
 }
 
-/// The frequent objects of a namespace, each as the index of its group and its shape.
+/// The frequent objects of a namespace, each as the index of its item and its shape.
 type Profile = BTreeSet<(usize, String)>;
 
 /// The profile of each namespace that has a frequent object. `selected` counts all namespaces.
 fn profiles<'p>(places: &[&'p Place], selected: usize) -> BTreeMap<&'p str, Profile> {
     let mut profiles: BTreeMap<&str, Profile> = BTreeMap::new();
-    for (index, objects) in groups(places).into_values().enumerate() {
+    let mut indexes = BTreeMap::new();
+    for ((kind, _), objects) in groups(places, selected) {
         if !is_frequent(objects.len(), selected) {
             continue;
         }
+        let next_index = indexes.len();
+        let index = *indexes.entry((essence(&kind, &objects, selected), kind)).or_insert(next_index);
 
         let shapes = objects.iter().filter_map(|(place, _, object)| {
             let mut body = content((*object)?);
@@ -80,6 +85,19 @@ fn profiles<'p>(places: &[&'p Place], selected: usize) -> BTreeMap<&'p str, Prof
         }
     }
     profiles
+}
+
+/// What tells the item for these objects from others of its kind. Its name, its subjects and its amounts do not: they
+/// differ between teams that have the same kind of namespace.
+fn essence(kind: &GroupKind, objects: &[Object<'_>], selected: usize) -> Option<String> {
+    let item = Item::of(kind, "", members(objects), selected, &mut Keys::default())?;
+    if has_quantities(&item.manifest) {
+        return None;
+    }
+
+    let mut body = content(&item.manifest);
+    body.as_object_mut()?.remove("subjects");
+    Some(body.to_string())
 }
 
 /// A selector for each kind, if nine tenths of each agree on this label, and the kinds do not all have the same value.

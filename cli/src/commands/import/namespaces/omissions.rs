@@ -8,8 +8,9 @@ use nsclass_shared::{
 };
 
 use super::{
-    item::{Item, Key, OF_TOOLS},
-    keys::input_name,
+    item::{Item, Key},
+    keys::{expression, input_name, is_of_tool},
+    origins::Origins,
     platform::{Member, Place},
     subjects::{has_subjects, names_in},
     votes::FEWEST_FOR_FIXED,
@@ -51,10 +52,41 @@ fn shared_names(item: &Item<'_>, key: &Key) -> Vec<String> {
     shared
 }
 
+/// Says which inputs are copies of labels and annotations, and what happens when one in a name changes.
+pub(super) fn copied_keys(origins: &Origins, items: &[Item<'_>]) -> Vec<String> {
+    let mut copies = Vec::new();
+    let mut in_names = Vec::new();
+    for (origin, key) in origins {
+        if items.iter().flat_map(|item| &item.keys).any(|used| used.name == *key) {
+            copies.push(format!("{} (from {origin})", input_name(key)));
+        }
+        if items.iter().any(|item| item.name.contains(&expression(key))) {
+            in_names.push(input_name(key));
+        }
+    }
+
+    let mut notes = Vec::new();
+    if !copies.is_empty() {
+        notes.push(format!(
+            "Inputs that copy a key of the Namespaces: {}. A new Namespace needs the input, and still needs the \
+             original label or annotation: the class neither reads nor sets it.",
+            few(copies, MAX_NAMED, ", ")
+        ));
+    }
+    if !in_names.is_empty() {
+        notes.push(format!(
+            "Inputs in the names of objects: {}. Changing such an input replaces the object: the operator creates \
+             one with the new name, and deletes the old one.",
+            few(in_names, MAX_NAMED, ", ")
+        ));
+    }
+    notes
+}
+
 /// Names the labels that all Namespaces have with one value, the Pod Security level first.
 pub(super) fn labels(places: &[&Place]) -> Option<String> {
     let mut shared = Vec::from_iter(places.first()?.namespace.labels());
-    shared.retain(|(key, _)| *key != NAMESPACE_NAME_LABEL && !OF_TOOLS.iter().any(|part| key.contains(part)));
+    shared.retain(|(key, _)| *key != NAMESPACE_NAME_LABEL && !is_of_tool(key));
     shared.retain(|(key, value)| places.iter().all(|place| place.namespace.labels().get(*key) == Some(*value)));
     shared.sort_by_key(|(key, _)| *key != POD_SECURITY_LABEL);
     if shared.is_empty() {

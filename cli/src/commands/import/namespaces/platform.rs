@@ -14,29 +14,24 @@ use kube::ResourceExt;
 use nsclass_shared::{
     config::Config,
     identity::ObjectIdentity,
-    names::{CLASS_LABEL, HOME_LABEL, MANAGED_BY_LABEL, MANAGED_LABEL, PUBLISHED_CONFIG_MAPS},
+    names::{CLASS_LABEL, HOME_LABEL, MANAGED_BY_LABEL, PUBLISHED_CONFIG_MAPS},
     scope::{Selector, WatchedNamespace},
     text::counted,
 };
 use serde_json::{Value, json};
 
-use super::{files::is_literal, read::Source, stored::stored};
+use super::{
+    files::is_literal,
+    keys::is_of_controller,
+    origins::{self, Origins},
+    read::Source,
+    stored::stored,
+};
 use crate::{
     applier::{Applier, other_managers},
     managers::{LAST_APPLIED, owners, replaced_by_import},
 };
 
-/// The prefixes of labels by which controllers recognise what they have created.
-const CONTROLLER_LABEL_PREFIXES: [&str; 8] = [
-    MANAGED_LABEL,
-    "generate.kyverno.io/",
-    "hnc.x-k8s.io/inherited-from",
-    "capsule.clastix.io/",
-    "olm.owner",
-    "authz.cluster.cattle.io/",
-    "cattle.io/creator",
-    "addonmanager.kubernetes.io/mode",
-];
 /// Kind and name of what Kubernetes and its distributions put into every namespace, apart from `ConfigMap`s.
 const BUILT_IN_OBJECTS: [[&str; 2]; 2] = [["ServiceAccount", "default"], ["ResourceQuota", "gke-resource-quotas"]];
 
@@ -46,6 +41,8 @@ type TrackingMarks = BTreeMap<String, BTreeSet<(&'static str, String)>>;
 /// Everything that the import works on.
 pub(super) struct Platform {
     pub(super) places: Vec<Place>,
+    /// The labels and annotations of their Namespaces that can become inputs.
+    pub(super) origins: Origins,
     /// The selected namespaces that cannot get the class, grouped by the reason, such as "being deleted".
     pub(super) left_out: BTreeMap<&'static str, Vec<String>>,
     /// Every document of the input, with its file. If the input is a cluster: the places and their objects.
@@ -64,6 +61,8 @@ pub(super) struct Platform {
 pub(super) struct Place {
     pub(super) name: String,
     pub(super) namespace: WatchedNamespace,
+    /// The value of each input that can come from a label or an annotation of the Namespace, by guarded key.
+    pub(super) values: BTreeMap<String, String>,
     /// Each object as the API server stores it. `None` if the content is unknown: the manifest is encrypted or has
     /// variables, or two manifests of the object disagree.
     pub(super) objects: BTreeMap<ObjectIdentity, Option<Value>>,
@@ -75,6 +74,7 @@ pub(super) struct Place {
 pub(super) struct Member<'p> {
     pub(super) identity: &'p ObjectIdentity,
     pub(super) namespace: &'p str,
+    pub(super) place: &'p Place,
     pub(super) object: &'p Value,
     /// The keys and values that the namespace needs, so that the item renders this object.
     pub(super) keys: Vec<(String, String)>,
@@ -88,6 +88,11 @@ impl Platform {
         let is_live = namespaces.iter().any(|namespace| namespace.uid().is_some());
         let all_namespaces: BTreeSet<String> = namespaces.iter().map(ResourceExt::name_any).collect();
         let Selection { mut places, left_out } = select_namespaces(namespaces, selector, class)?;
+
+        let origins = origins::find(&places.values().map(|place| &place.namespace).collect::<Vec<_>>());
+        for place in places.values_mut() {
+            place.values = origins::values(&origins, &place.namespace);
+        }
 
         let has_files = manifests.iter().any(|(_, file)| file.is_some());
         manifests.retain(|(object, file)| file.is_some() || places.contains_key(&object.name));
@@ -114,7 +119,8 @@ impl Platform {
             place.add_object(identity, object, &marks, is_live);
         }
 
-        Ok(Self { places: places.into_values().collect(), left_out, manifests, homeless, appliers, assumed, is_live })
+        let places = places.into_values().collect();
+        Ok(Self { places, origins, left_out, manifests, homeless, appliers, assumed, is_live })
     }
 
     /// Replaces the tools that were found with the tools that the user has named.
@@ -220,7 +226,9 @@ fn select_namespaces(namespaces: Vec<WatchedNamespace>, selector: &Selector, cla
         } else if class_label.is_some() || namespace.labels().contains_key(HOME_LABEL) {
             reasons.insert(name, "with a class label");
         } else {
-            places.insert(name.clone(), Place { name, namespace, objects: BTreeMap::new(), metadata: BTreeMap::new() });
+            let place =
+                Place { name, namespace, values: BTreeMap::new(), objects: BTreeMap::new(), metadata: BTreeMap::new() };
+            places.insert(place.name.clone(), place);
         }
     }
 
@@ -275,7 +283,7 @@ fn is_ignored(object: &Value, place: &Place) -> bool {
     let mut labels = metadata["labels"].as_object().into_iter().flatten().map(|(key, _)| key);
     let is_from_controller = metadata["ownerReferences"][0].is_object()
         || metadata["labels"][MANAGED_BY_LABEL] == "kyverno"
-        || labels.any(|key| CONTROLLER_LABEL_PREFIXES.iter().any(|prefix| key.starts_with(prefix)));
+        || labels.any(|key| is_of_controller(key));
 
     let kind = object["kind"].as_str().unwrap_or_default();
     let name = metadata["name"].as_str().unwrap_or_default();

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use super::{
     class::{self, Class},
-    item::{Item, When},
+    item::{Item, Purpose, When},
     platform::{Place, Platform},
     stored::is_unchanged,
 };
@@ -56,7 +56,7 @@ pub(super) fn import<'p>(platform: &'p Platform, name: &str) -> Result<Import<'p
     let mut wrong_objects = BTreeSet::new();
     loop {
         let (items, refused) = class::items(platform, &places, &wrong_objects);
-        let import = Import { class: Class::new(name, &items, places.len())?, items, places, refused };
+        let import = Import { class: Class::new(name, &items, &places)?, items, places, refused };
         if import.items.is_empty() {
             return Ok(Import { places: Vec::new(), ..import });
         }
@@ -115,10 +115,15 @@ impl<'p> Import<'p> {
             for (key, value) in member.iter().flat_map(|member| &member.keys) {
                 metadata["annotations"][key] = json!(value);
             }
+            // A namespace without the object gets these keys too: its exception needs the name, and they can be required.
+            for key in item.keys.iter().filter(|key| key.purpose == Purpose::Origin) {
+                if let Some(value) = place.values.get(&key.name) {
+                    metadata["annotations"][&key.name] = json!(value);
+                }
+            }
         }
 
-        let exceptions: Vec<String> =
-            self.exceptions(place).map(|item| format!("{}/{}", item.kind.kind, item.name_in(&place.name))).collect();
+        let exceptions: Vec<String> = self.exceptions(place).filter_map(|item| item.exception_in(place)).collect();
         if !exceptions.is_empty() {
             metadata["annotations"][EXCEPT_ANNOTATION] = json!(exceptions.join(","));
         }

@@ -23,7 +23,7 @@ use super::{
     platform::{Member, Place, Platform},
     proof::Import,
     read::USUAL,
-    votes::{NAME, tally},
+    votes::{readable, tally},
 };
 use crate::{
     applier::{Handover, apply_commands},
@@ -44,6 +44,8 @@ pub(super) struct Report {
     /// Those that get the class.
     namespaces: usize,
     without_exception: usize,
+    /// The objects in the selected namespaces that stay outside the class, the commonest kind first.
+    not_taken_over: Vec<Remainder>,
     items: Vec<Common>,
     keys: Vec<Varying>,
     outliers: Vec<Outlier>,
@@ -60,6 +62,13 @@ pub(super) struct Report {
     adds_options: bool,
     /// The files that `--write` has changed.
     pub(super) written: Option<Vec<String>>,
+}
+
+#[derive(Serialize)]
+struct Remainder {
+    kind: String,
+    objects: usize,
+    namespaces: usize,
 }
 
 #[derive(Serialize)]
@@ -80,6 +89,7 @@ struct Common {
 #[derive(Serialize)]
 struct Varying {
     key: String,
+    /// The first item that reads the key.
     object: String,
     default: Option<String>,
     /// How many namespaces set which value.
@@ -132,8 +142,9 @@ impl Report {
             selected: platform.places.len(),
             namespaces: places.len(),
             without_exception: places.iter().filter(|place| import.exceptions(place).next().is_none()).count(),
+            not_taken_over: not_taken_over(platform, import),
             items: items.iter().map(common).collect(),
-            keys: items.iter().flat_map(varying).collect(),
+            keys: varying(items),
             outliers: outliers(platform, import),
             kinds: kinds(&platform.places),
             left_out,
@@ -166,6 +177,11 @@ impl Report {
 
     pub(super) fn text(&self, has_patches: bool, out: &Output) -> String {
         let mut lines = vec![self.headline()];
+        if !self.not_taken_over.is_empty() {
+            let kinds: Vec<String> = self.not_taken_over.iter().map(Remainder::text).collect();
+            lines.push(one_line(&format!("Not taken over: {}.", kinds.join(", "))));
+        }
+
         let mut section = |title: &str, entries: Vec<String>| {
             if entries.is_empty() {
                 return;
@@ -290,6 +306,18 @@ impl Report {
     }
 }
 
+impl Remainder {
+    fn text(&self) -> String {
+        let kind = match self.kind.strip_suffix('y') {
+            _ if self.objects == 1 => self.kind.clone(),
+            Some(stem) if !stem.ends_with(['a', 'e', 'o']) => format!("{stem}ies"),
+            _ if self.kind.ends_with('s') => format!("{}es", self.kind),
+            _ => format!("{}s", self.kind),
+        };
+        format!("{} {kind} in {}", self.objects, counted(self.namespaces, "namespace"))
+    }
+}
+
 impl Outlier {
     fn new<'p>(have: String, places: impl Iterator<Item = &'p Place>) -> Self {
         Self { have, namespaces: places.map(|place| place.name.clone()).collect() }
@@ -313,8 +341,30 @@ fn short(text: &str) -> String {
     if text.chars().count() > WIDTH { text.chars().take(WIDTH - 1).chain(['…']).collect() } else { text }
 }
 
-fn object_in(item: &Item<'_>, place: &Place) -> ObjectIdentity {
-    ObjectIdentity::new(&item.kind, Some(&place.name), &item.name_in(&place.name))
+fn object_in(item: &Item<'_>, place: &Place) -> Option<ObjectIdentity> {
+    Some(ObjectIdentity::new(&item.kind, Some(&place.name), &item.name_in(place)?))
+}
+
+/// The objects of a namespace that the class does not take over.
+fn remaining<'p>(import: &Import<'_>, place: &'p Place) -> Vec<&'p ObjectIdentity> {
+    let adopted: HashSet<&ObjectIdentity> = import.adopted(place).collect();
+    place.objects.keys().filter(|object| !adopted.contains(object)).collect()
+}
+
+fn not_taken_over(platform: &Platform, import: &Import<'_>) -> Vec<Remainder> {
+    let mut by_kind = BTreeMap::new();
+    for place in &platform.places {
+        for (kind, count) in tally(remaining(import, place).into_iter().map(|object| &object.kind)) {
+            let remainder =
+                by_kind.entry(kind).or_insert_with(|| Remainder { kind: kind.clone(), objects: 0, namespaces: 0 });
+            remainder.objects += count;
+            remainder.namespaces += 1;
+        }
+    }
+
+    let mut remainders: Vec<Remainder> = by_kind.into_values().collect();
+    remainders.sort_by_key(|remainder| std::cmp::Reverse(remainder.objects));
+    remainders
 }
 
 /// Every document of the input, with its role after the import.
@@ -322,7 +372,7 @@ fn manifests(platform: &Platform, import: &Import<'_>) -> Vec<ReportedManifest> 
     let places = &import.places;
     let adopted: HashSet<&ObjectIdentity> = places.iter().flat_map(|place| import.adopted(place)).collect();
     let excepted: HashSet<ObjectIdentity> =
-        places.iter().flat_map(|place| import.exceptions(place).map(|item| object_in(item, place))).collect();
+        places.iter().flat_map(|place| import.exceptions(place).filter_map(|item| object_in(item, place))).collect();
 
     let manifests = platform.manifests.iter().map(|(object, file)| {
         let role = match object {
@@ -340,6 +390,7 @@ fn manifests(platform: &Platform, import: &Import<'_>) -> Vec<ReportedManifest> 
 fn notes(platform: &Platform, import: &Import<'_>, handover: &Handover) -> Vec<String> {
     let Import { items, places, .. } = import;
     let mut notes: Vec<String> = import.refused.iter().map(|why| format!("No item for {why}")).collect();
+    notes.extend(omissions::copied_keys(&platform.origins, items));
     notes.extend(omissions::subjects_and_peers(items));
     notes.extend(omissions::labels(places));
     if platform.homeless > 0 {
@@ -358,7 +409,7 @@ fn common(item: &Item<'_>) -> Common {
     let subject = |subject: &Value| {
         let [kind, name] = ["kind", "name"].map(|field| subject[field].as_str().unwrap_or_default());
         let home = subject["namespace"].as_str().map(|home| format!("{home}/")).unwrap_or_default();
-        format!("{kind} {home}{name}").replace(NAME, "NAMESPACE")
+        readable(&format!("{kind} {home}{name}"))
     };
     let subjects = item.manifest["subjects"].as_array().into_iter().flatten();
     let subjects = subjects.filter(|subject| subject[FOR_EACH_ANNOTATION].is_null()).map(subject).collect();
@@ -374,8 +425,15 @@ fn common(item: &Item<'_>) -> Common {
 
 fn handover(platform: &Platform, import: &Import<'_>) -> Handover {
     let mut handover = Handover::default();
-    for place in &import.places {
+    if import.places.is_empty() {
+        return handover;
+    }
+
+    for place in &platform.places {
         handover.add_namespace(&place.name, &json!(place.namespace.metadata), &platform.assumed);
+        for object in remaining(import, place) {
+            handover.add_unmanaged(object, &place.metadata[object], &platform.assumed);
+        }
         for item in &import.items {
             if let Some(Member { identity, .. }) = item.members.get(place.name.as_str()) {
                 handover.add(identity, &place.metadata[identity], &item.manifest["metadata"], &platform.assumed);
@@ -385,12 +443,30 @@ fn handover(platform: &Platform, import: &Import<'_>) -> Handover {
     handover
 }
 
-fn varying<'i>(item: &'i Item<'_>) -> impl Iterator<Item = Varying> + 'i {
-    let member_keys: Vec<_> = item.members.values().flat_map(|member| &member.keys).collect();
-    item.keys.iter().map(move |key| {
-        let values = tally(member_keys.iter().filter(|(name, _)| *name == key.name).map(|(_, value)| value.clone()));
-        Varying { key: key.name.clone(), object: item.title(), default: key.default.clone(), values }
-    })
+/// Each key once, although several items can read it.
+fn varying(items: &[Item<'_>]) -> Vec<Varying> {
+    let mut values: BTreeMap<&String, BTreeMap<&str, &String>> = BTreeMap::new();
+    for member in items.iter().flat_map(|item| item.members.values()) {
+        for (key, value) in &member.keys {
+            values.entry(key).or_default().insert(member.namespace, value);
+        }
+    }
+
+    let mut keys: Vec<Varying> = Vec::new();
+    for item in items {
+        for key in &item.keys {
+            if keys.iter().all(|earlier| earlier.key != key.name) {
+                let values = tally(values.remove(&key.name).unwrap_or_default().into_values().cloned());
+                keys.push(Varying {
+                    key: key.name.clone(),
+                    object: item.title(),
+                    default: key.default.clone(),
+                    values,
+                });
+            }
+        }
+    }
+    keys
 }
 
 /// First the namespaces without any guardrail or binding of a kind that most have, then the others by their number.
@@ -400,7 +476,8 @@ fn outliers(platform: &Platform, import: &Import<'_>) -> Vec<Outlier> {
     let mut item_outliers = Vec::new();
     let is_usual = |item: &&Item<'_>| item.members.len() * 2 > platform.places.len() || item.when == When::Always;
     for item in import.items.iter().filter(is_usual) {
-        let has_object = |place: &Place| place.objects.contains_key(&object_in(item, place));
+        let has_object =
+            |place: &Place| object_in(item, place).is_some_and(|object| place.objects.contains_key(&object));
         let is_kind_reported = outliers.iter().any(|outlier| outlier.have == format!("no {}", item.kind.kind));
         let is_reported = |place: &Place| is_kind_reported && lacks_kind(place, &item.kind.group, &item.kind.kind);
 

@@ -1,3 +1,5 @@
+mod charts;
+
 use std::fmt::Write;
 
 use nsclass_shared::{
@@ -163,6 +165,7 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
     insta::assert_snapshot!(text, @r"
     NamespaceClass team takes over 36 objects in 12 namespaces. It changes no field, and creates nothing.
     Without an exception: 9 namespaces of 12 selected (75 %).
+    Not taken over: 1 NetworkPolicy in 1 namespace, 1 ResourceQuota in 1 namespace, 1 RoleBinding in 1 namespace.
     Common
       ResourceQuota compute: 11 namespaces
       NetworkPolicy allow-ingress: 11 namespaces
@@ -261,11 +264,12 @@ fn c93_kinds_of_namespace_get_the_advice_to_use_a_selector() {
     let mut all = Vec::new();
     for (index, stage) in ["dev", "prod", "dev"].into_iter().cycle().take(9).enumerate() {
         let name = format!("n{index}");
-        all.extend([
-            namespace(&name, &json!({ "stage": stage, "area": "a" })),
-            quota(&name, &json!("1")),
-            policy(&name, stage, "x"),
-        ]);
+        // Policies that differ only by their name would be one item.
+        let mut policy = policy(&name, stage, "x");
+        if stage == "prod" {
+            policy["spec"]["podSelector"] = json!({ "matchLabels": { "app": "web" } });
+        }
+        all.extend([namespace(&name, &json!({ "stage": stage, "area": "a" })), quota(&name, &json!("1")), policy]);
     }
     let text = import(&all).text;
     assert!(text.contains("2 kinds of namespace") && text.contains("-l stage=dev (6); -l stage=prod (3)"), "{text}");

@@ -5,10 +5,23 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use serde_json::Value;
 
 pub(super) const NAME: &str = "{{ .Namespace.Name }}";
+/// How an input begins in a template.
+pub(super) const INPUT_START: &str = "{{ .Inputs.";
+
+/// The longest value of a key.
+pub(super) const LONGEST_VALUE: usize = 1024;
 
 /// With fewer namespaces, a subject or a peer that all of them have is probably their team. A new namespace must not
 /// get it.
 pub(super) const FEWEST_FOR_FIXED: usize = 4;
+
+/// With fewer namespaces, a text can have the value of a label by chance.
+pub(super) const FEWEST_FOR_PATTERN: usize = 4;
+
+/// Whether so many of `all` namespaces make something frequent.
+pub(super) fn is_frequent(some: usize, all: usize) -> bool {
+    some * 10 >= all && (some >= 3 || some * 2 > all)
+}
 
 /// Whether so many of `all` namespaces are enough to give a new namespace the same.
 pub(super) fn is_common(some: usize, all: usize) -> bool {
@@ -34,14 +47,35 @@ pub(super) fn literal(text: &str) -> String {
     text.replace("{{", r#"{{ "{{" }}"#)
 }
 
+/// The template with each input replaced. `None` if `value_of` has nothing for the name of an input.
+pub(super) fn replace_inputs(template: &str, value_of: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let mut parts = template.split(INPUT_START);
+    let mut text = parts.next()?.to_owned();
+    for part in parts {
+        let (input, rest) = part.split_once(" }}")?;
+        text.extend([&value_of(input)?, rest]);
+    }
+    Some(text)
+}
+
+/// A template for people, with its variables in capitals: `NAMESPACE-admin` or `TEAM-editors`.
+pub(super) fn readable(template: &str) -> String {
+    let template = template.replace(NAME, "NAMESPACE");
+    replace_inputs(&template, |input| Some(input.to_uppercase().replace('-', "_"))).unwrap_or(template)
+}
+
+/// Where a text has this value, as a whole or between separators.
+pub(super) fn word_positions(text: &str, value: &str) -> Vec<usize> {
+    let is_word = |at: &usize| {
+        !text[..*at].ends_with(char::is_alphanumeric) && !text[at + value.len()..].starts_with(char::is_alphanumeric)
+    };
+    text.match_indices(value).map(|(at, _)| at).filter(is_word).collect()
+}
+
 /// The templates that give this text in a namespace, the most general first. The name can be there by chance, as in
 /// `allow-ingress` in the namespace `ingress`, so only the other namespaces can tell which one is meant.
 pub(super) fn spellings(text: &str, namespace: &str) -> Vec<String> {
-    let is_word = |at: &usize| {
-        !text[..*at].ends_with(char::is_alphanumeric)
-            && !text[at + namespace.len()..].starts_with(char::is_alphanumeric)
-    };
-    let positions: Vec<usize> = text.match_indices(namespace).map(|(at, _)| at).filter(is_word).collect();
+    let positions = word_positions(text, namespace);
 
     let with_name_at = |positions: &[usize]| {
         let mut template = String::new();
