@@ -7,6 +7,7 @@ use super::{
     item::{Item, Key, Purpose, When},
     keys::input_name,
     platform::Place,
+    subjects::has_subjects,
     votes::literal,
 };
 
@@ -20,12 +21,12 @@ pub(super) fn declarations<'i, 'p: 'i>(
 ) -> Map<String, Value> {
     let mut all = Map::new();
     for item in items {
-        let has_list = item.keys.iter().any(|key| key.kind == InputType::List);
+        let has_peer_list = !has_subjects(&item.kind) && item.keys.iter().any(|key| key.kind == InputType::List);
         for key in &item.keys {
             // A required input that a namespace lacks fails it, also if it does not get the item.
             let holders = item.members.values().filter(|member| member.keys.iter().any(|(name, _)| *name == key.name));
             // A policy with an empty list of peers still isolates, and needs none of the other keys of a peer.
-            let is_needed = key.kind == InputType::List || !has_list;
+            let is_needed = key.kind == InputType::List || !has_peer_list;
             let is_required = if key.purpose == Purpose::Origin {
                 !places.is_empty() && places.iter().all(|place| place.values.contains_key(&key.name))
             } else {

@@ -15,7 +15,6 @@ use super::{
 const MAX_PARTS: usize = 6;
 
 /// A word of a text, and the variable that has it as its value.
-#[derive(Clone)]
 struct Word {
     range: Range<usize>,
     variable: String,

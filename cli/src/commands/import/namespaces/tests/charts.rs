@@ -91,6 +91,16 @@ fn c93_a_pattern_needs_four_namespaces_and_nine_tenths_of_the_objects() {
 }
 
 #[test]
+fn c93_a_role_that_differs_is_required_although_its_binding_has_a_list() {
+    let imported = import(&releases(4, |index, name, team| {
+        let role = if index < 2 { "edit" } else { "view" };
+        vec![binding(name, "devs", role, &[&format!("Group {team}-devs"), &format!("Group guest{index}")])]
+    }));
+
+    assert_eq!(imported.object["spec"]["inputs"]["devs-role"], json!({ "type": "string", "required": true }));
+}
+
+#[test]
 fn c93_an_exception_has_the_name_that_the_input_gives() {
     let imported = import(&releases(10, |index, name, team| Vec::from_iter((index > 0).then(|| editors(name, team)))));
 
