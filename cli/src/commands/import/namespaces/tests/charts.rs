@@ -141,17 +141,37 @@ fn c93_neither_a_copy_of_the_name_nor_a_key_of_a_tool_becomes_an_input() {
 
 #[test]
 fn c93_a_name_that_most_namespaces_have_is_no_pattern() {
-    // Each namespace has both policies, but for the last one. So `allow-STAGE` is commoner than `allow-prod`.
+    // Each namespace has both policies, but the last two have only that of their stage. So `allow-STAGE` is commonest.
     let mut all = Vec::new();
     for (index, stage) in ["prod", "dev"].into_iter().cycle().take(12).enumerate() {
         let name = format!("app-{index}");
-        all.extend([namespace(&name, &json!({ "stage": stage })), policy(&name, "allow-dev", "gateway")]);
-        all.extend((index < 11).then(|| policy(&name, "allow-prod", "gateway")));
+        all.push(namespace(&name, &json!({ "stage": stage })));
+        for allowed in ["dev", "prod"].into_iter().filter(|allowed| index < 10 || *allowed == stage) {
+            all.push(policy(&name, &format!("allow-{allowed}"), "gateway"));
+        }
     }
 
     let Imported { class, report, .. } = import(&all);
 
     assert!(!class.contains("Inputs"), "{class}");
+    assert_eq!(report["notTakenOver"], json!([]));
+}
+
+#[test]
+fn c93_objects_that_share_only_the_pattern_of_their_name_stay_separate_items() {
+    let mut all = Vec::new();
+    for (index, stage) in ["prod", "dev"].into_iter().cycle().take(12).enumerate() {
+        let name = format!("app-{index}");
+        let mut policy = policy(&name, &format!("{stage}-access"), "gateway");
+        if stage == "prod" {
+            policy["spec"]["podSelector"] = json!({ "matchLabels": { "app": "web" } });
+        }
+        all.extend([namespace(&name, &json!({ "stage": stage })), policy]);
+    }
+
+    let Imported { class, report, .. } = import(&all);
+
+    assert!(class.contains("name: dev-access") && class.contains("name: prod-access"), "{class}");
     assert_eq!(report["notTakenOver"], json!([]));
 }
 
