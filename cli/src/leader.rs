@@ -24,11 +24,13 @@ pub(crate) struct LeaderProbe<'a> {
     installation: &'a Installation,
     /// The result of the search for another installation, which runs once.
     may_lead_elsewhere: Option<bool>,
+    /// Why the Lease could not be read, if that has happened.
+    pub(crate) error: Option<kube::Error>,
 }
 
 impl<'a> LeaderProbe<'a> {
     pub(crate) fn new(client: &'a Client, installation: &'a Installation) -> Self {
-        Self { client, installation, may_lead_elsewhere: None }
+        Self { client, installation, may_lead_elsewhere: None, error: None }
     }
 
     /// Says that no controller leads. Nothing if one leads, or if that is unknown.
@@ -38,7 +40,11 @@ impl<'a> LeaderProbe<'a> {
             Ok(Leadership::NoLease) if !self.may_lead_elsewhere().await => {
                 Some(format!("{NO_LEADER}: there is no {}; run nsclass check", title(self.installation)))
             }
-            _ => None,
+            Ok(_) => None,
+            Err(error) => {
+                self.error = Some(error);
+                None
+            }
         }
     }
 
@@ -47,7 +53,7 @@ impl<'a> LeaderProbe<'a> {
         if let Some(known) = self.may_lead_elsewhere {
             return known;
         }
-        let advice = match first_with_leader(self.client).await {
+        let advice = match other_with_leader(self.client, self.installation).await {
             Ok(found) => found.map(|Installation { instance, operator_namespace: namespace }| {
                 format!("a controller leads elsewhere; pass --instance {instance} --operator-namespace {namespace}")
             }),
@@ -63,8 +69,13 @@ impl<'a> LeaderProbe<'a> {
     }
 }
 
-async fn first_with_leader(client: &Client) -> anyhow::Result<Option<Installation>> {
-    for installation in Installation::all(client).await? {
+async fn other_with_leader(client: &Client, named: &Installation) -> anyhow::Result<Option<Installation>> {
+    let mut all = Installation::all(client).await?;
+    if all.contains(named) {
+        // The flags are no typo, so another instance does not stand in for this one.
+        all.retain(|other| other.instance == named.instance);
+    }
+    for installation in all {
         if matches!(leadership(client, &installation).await?, Leadership::Held) {
             return Ok(Some(installation));
         }

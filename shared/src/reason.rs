@@ -24,7 +24,7 @@ vocabulary! {
         /// The class is invalid as a whole, so namespaces keep what they have. A new one gets only the guardrails and
         /// namespace metadata of the latest accepted revision.
         ClassInvalid,
-        /// The class label or the class was removed; the objects are deleted after optOutDelay.
+        /// The class label or the class was removed; after optOutDelay, the objects are deleted, or with onDelete: Orphan no longer managed.
         OptingOut,
         /// A variable has no value, or a rendered value is invalid.
         RenderFailed,

@@ -12,9 +12,12 @@ use nsclass_testkit::{
 use serde_json::{Value, json};
 
 use crate::{
-    alerts::rules::{alerts, name},
+    alerts::rules::until_alert,
     helpers::classes::{config_map, follows},
 };
+
+/// Has a series while the last scrape has worked.
+const SCRAPED: &str = "up{job='second'} == 1";
 
 const CAUSE: &str = "each object needs an owner";
 
@@ -43,11 +46,11 @@ async fn c130_s44_each_refused_write_raises_an_alert_that_ends_with_the_refusal(
     world.ready("other", "std").await?;
 
     for (write, resource, alert) in WRITES {
-        until_alert(&prometheus, alert, false).await?;
+        until_alert(&prometheus, SCRAPED, alert, false).await?;
         cp.apply_yaml(&policy_against(resource)).await?;
         let class = world.class("std", spec(write)).await?;
         world.namespace(write).of_class("std").create().await?;
-        until_alert(&prometheus, alert, true).await.context(write)?;
+        until_alert(&prometheus, SCRAPED, alert, true).await.context(write)?;
         eventually(format!("the cause shows for the {write}"), async || shows_cause(write, &second, &world).await)
             .await?;
         if ["binding", "revision"].contains(&write) {
@@ -55,7 +58,7 @@ async fn c130_s44_each_refused_write_raises_an_alert_that_ends_with_the_refusal(
         }
 
         Api::<ValidatingAdmissionPolicyBinding>::all(cp.admin()).delete("owners", &DeleteParams::default()).await?;
-        until_alert(&prometheus, alert, false).await.context(write)?;
+        until_alert(&prometheus, SCRAPED, alert, false).await.context(write)?;
         follows(&world, write, &class).await?;
         eventually("the class and the replica are ready again", async || {
             let status = status_of_class(&world).await?;
@@ -94,19 +97,6 @@ metadata: {{ name: owners }}
 spec: {{ policyName: owners, validationActions: [Deny] }}
 "
     )
-}
-
-/// Waits until the expression of an alert is true, or false.
-async fn until_alert(prometheus: &Prometheus, alert: &str, is_true: bool) -> Result<()> {
-    let rule = alerts()?.into_iter().find(|rule| name(rule) == alert).context("no such alert")?;
-    let expression = rule["expr"].as_str().context("no expr")?;
-    eventually(format!("{alert} is {is_true}"), async || {
-        ensure!(!prometheus.query("up{job='second'} == 1").await?.is_empty(), "the last scrape has failed");
-        let series = prometheus.query(expression).await?;
-        ensure!(series.is_empty() != is_true, "{series:?}");
-        Ok(())
-    })
-    .await
 }
 
 /// Checks that the cause is where the runbook says.

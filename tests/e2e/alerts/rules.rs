@@ -4,14 +4,28 @@ use std::{collections::BTreeSet, fs};
 
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::{
-    ScratchDir,
+    Prometheus, ScratchDir,
     assets::{PROMETHEUS, find_debian},
+    eventually,
     helm::chart_file,
     lacks, promtool,
 };
 use serde_json::{Value, json};
 
 use crate::alerts::scenarios::{HEALTHY, SCENARIOS, Scenario, healthy};
+
+/// Waits until the expression of an alert is true, or false, while the query `scraped` has a series.
+pub(super) async fn until_alert(prometheus: &Prometheus, scraped: &str, alert: &str, is_true: bool) -> Result<()> {
+    let rule = alerts()?.into_iter().find(|rule| name(rule) == alert).context("no such alert")?;
+    let expression = rule["expr"].as_str().context("no expr")?;
+    eventually(format!("{alert} is {is_true}"), async || {
+        ensure!(!prometheus.query(scraped).await?.is_empty(), "the last scrape has failed");
+        let series = prometheus.query(expression).await?;
+        ensure!(series.is_empty() != is_true, "{series:?}");
+        Ok(())
+    })
+    .await
+}
 
 /// The text of the alert file.
 pub(crate) fn alerts_text() -> Result<String> {

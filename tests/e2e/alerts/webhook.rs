@@ -6,28 +6,18 @@ use nsclass_shared::names::INSTANCE_LABEL;
 use nsclass_testkit::{
     ControlPlane, Identity, Program, Prometheus, World,
     assets::{PROMETHEUS, find_debian},
-    eventually, lacks, says,
+    lacks, says,
     webhook::{ServingFiles, Timeout, Webhook, template_at},
 };
 use serde_json::json;
 use tokio::net::TcpStream;
 
-use crate::alerts::rules::{alerts, name};
+use crate::alerts::rules::until_alert;
+
+/// Has a series while the last scrape has worked.
+const SCRAPED: &str = "nsclass_admission_ready";
 
 const WARNING: &str = "a client refuses the serving certificate";
-
-/// Waits until the expression of an alert has a series for the webhook, or has none at all.
-async fn until_alert(prometheus: &Prometheus, alert: &str, holds: bool) -> Result<()> {
-    let rule = alerts()?.into_iter().find(|rule| name(rule) == alert).context("no such alert")?;
-    let expression = rule["expr"].as_str().context("no expr")?;
-    eventually(format!("{alert} holds: {holds}"), async || {
-        ensure!(!prometheus.query("nsclass_admission_ready").await?.is_empty(), "the webhook is not scraped yet");
-        let series = prometheus.query(expression).await?;
-        ensure!(series.is_empty() != holds, "{series:?}");
-        Ok(())
-    })
-    .await
-}
 
 async fn register(cp: &ControlPlane, webhook: &Webhook, ca: &str) -> Result<()> {
     let mut configuration = template_at(webhook.address(), Timeout::Generous)?;
@@ -99,11 +89,11 @@ async fn a31_a_webhook_without_a_certificate_or_with_a_refused_one_raises_an_ale
     let webhook = Webhook::start_unready(&cp, &files, "").await?;
     let prometheus = Prometheus::start(&[("webhook", webhook.admin())]).await?;
 
-    until_alert(&prometheus, "NsclassWebhookDown", true).await?;
+    until_alert(&prometheus, SCRAPED, "NsclassWebhookDown", true).await?;
     drop(TcpStream::connect(webhook.address()).await?);
     files.renew()?;
-    until_alert(&prometheus, "NsclassWebhookDown", false).await?;
-    until_alert(&prometheus, "NsclassCertificateRefused", false).await?;
+    until_alert(&prometheus, SCRAPED, "NsclassWebhookDown", false).await?;
+    until_alert(&prometheus, SCRAPED, "NsclassCertificateRefused", false).await?;
     ensure!(!webhook.log()?.contains(WARNING), "a bare connection was logged");
 
     let world = World::new(&cp, "refused");
@@ -113,7 +103,7 @@ async fn a31_a_webhook_without_a_certificate_or_with_a_refused_one_raises_an_ale
         let refusal = world.class("std", spec.clone()).await.err().context("the certificate is trusted")?;
         says(&format!("{refusal:#}"), &["x509"])?;
     }
-    until_alert(&prometheus, "NsclassCertificateRefused", true).await?;
+    until_alert(&prometheus, SCRAPED, "NsclassCertificateRefused", true).await?;
     ensure!(webhook.log()?.matches(WARNING).count() == 1, "{}", webhook.log()?);
     ensure!(webhook.metric("nsclass_admission_ready").await? == Some(1.0));
 
@@ -140,5 +130,5 @@ async fn a31_a_webhook_without_a_certificate_or_with_a_refused_one_raises_an_ale
 
     register(&cp, &webhook, files.ca()).await?;
     world.class("std", spec).await?;
-    until_alert(&prometheus, "NsclassCertificateRefused", false).await
+    until_alert(&prometheus, SCRAPED, "NsclassCertificateRefused", false).await
 }

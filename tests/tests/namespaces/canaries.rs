@@ -292,8 +292,15 @@ async fn c75_the_status_waits_for_a_namespace_that_the_class_has_not_counted() -
     let status = async |timeout| nsclass(&cp, &Identity::Admin, &["rollout", "status", &base, timeout]).await;
     ensure!(status("--timeout=3m").await?.0 == 0);
 
-    // Without a Lease, the command takes the stored status for the current one.
+    // While the Lease has not expired, the command takes the stored status for the current one.
     operator.kill_for_good(&cp).await?;
+    let now = format!("{:.6}", jiff::Timestamp::now());
+    let lease = json!({
+        "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
+        "metadata": { "name": "nsclass-controller-default", "namespace": "nsclass-system" },
+        "spec": { "holderIdentity": "stalled", "leaseDurationSeconds": 3600, "renewTime": now },
+    });
+    cp.apply_yaml(&lease.to_string()).await?;
     world.namespace("late").of_class("std").create().await?;
     let (code, said) = status("--timeout=1s").await?;
     ensure!(code == 0, "the scope is unknown: {said}");

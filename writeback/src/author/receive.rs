@@ -15,6 +15,7 @@ use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use nsclass_shared::runtime::{Places, serve_requests};
 use rustls::ServerConfig;
+use subtle::ConstantTimeEq;
 use tokio::{
     net::{TcpListener, TcpStream},
     sync::Semaphore,
@@ -77,7 +78,7 @@ impl Receiver {
 
         let authorization = request.headers().get(header::AUTHORIZATION).map(http::HeaderValue::as_bytes);
         let token = authorization.and_then(|value| value.strip_prefix(b"Bearer "));
-        if !token.is_some_and(|token| is_equal(token, self.token.as_bytes())) {
+        if !token.is_some_and(|token| token.ct_eq(self.token.as_bytes()).into()) {
             return (StatusCode::UNAUTHORIZED, "unauthorized");
         }
 
@@ -105,11 +106,6 @@ impl Receiver {
             }
         }
     }
-}
-
-/// Compares in constant time, so that the duration does not reveal where the two differ.
-fn is_equal(one: &[u8], other: &[u8]) -> bool {
-    one.len() == other.len() && one.iter().zip(other).fold(0, |all, (a, b)| all | (a ^ b)) == 0
 }
 
 /// Runs the endpoint until shutdown, as a supervised task.

@@ -107,6 +107,10 @@ pub(super) async fn run(
 
         let is_waiting = watch && report.worst().progress == Progress::Underway;
         if !is_waiting {
+            if let Some(error) = &leader.error {
+                let text = format!("it is unknown whether a controller leads: {}", one_line(&sentence(error)));
+                out.complain(Style::Warning, "warning", &text);
+            }
             out.data(&report.data(&printed))?;
             return Ok(report.exit_code());
         }

@@ -45,7 +45,7 @@ use crate::{
     api::Drift, api_error::Action, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason,
 };
 use pull_secrets::has_pull_secrets;
-use transfer::{Transfer, ends_rolling_updates, our_fields};
+use transfer::{Transfer, ends_rolling_updates, our_fields, sets_replicas};
 
 /// The parameters and the body of a PATCH.
 type Request = (PatchParams, Patch<Box<RawValue>>);
@@ -125,7 +125,7 @@ impl<'a> Write<'a> {
     #[must_use]
     pub fn with_other_managers(mut self, version: Option<String>, may_have_written: bool, may_share: bool) -> Self {
         self.version = version;
-        let others_matter = if self.force { may_share } else { may_have_written };
+        let others_matter = if self.force { may_share } else { may_have_written || sets_replicas(self.manifest) };
         let can_empty_a_map = || custom::is_custom(self.object) && custom::has_empty_map(self.manifest);
         self.needs_object = self.action() == Action::Update
             && (has_pull_secrets(self.object)

@@ -1,5 +1,5 @@
-//! Decides from the environment whether to use a proxy, as kubectl does. kube compares `NO_PROXY` with the wrong
-//! address.
+//! Decides from the environment whether to use a proxy, as kubectl does. kube ignores `HTTP_PROXY`, and reads
+//! `NO_PROXY` only with its own proxy features.
 
 use std::net::IpAddr;
 

@@ -73,6 +73,8 @@ where
     connector.set_connect_timeout(config.connect_timeout);
     connector.set_read_timeout(config.read_timeout);
     connector.set_write_timeout(config.write_timeout);
+    // Otherwise the time that a connection has been idle in the pool counts for the next request.
+    connector.set_reset_reader_on_write(true);
     let http = Client::builder(TokioExecutor::new()).build::<_, Body>(connector);
 
     // Not the whole URL, which can have a password.

@@ -53,7 +53,7 @@ async fn s45_c75_no_command_passes_while_the_leader_lacks_its_rights_or_there_is
     bindings.delete("nsclass-default-controller", &DeleteParams::default()).await?;
     let cause = ["cannot watch", "lacks the permission (403)"];
     eventually("the status names the cause", async || nsclass(status.clone(), 1, &cause).await).await?;
-    nsclass(format!("audit {} --fail-on not-ready", world.name("shop")), 2, &cause).await?;
+    nsclass(format!("audit {} --fail-on not-ready", world.name("shop")), 3, &cause).await?;
     nsclass("check --timeout 1".to_owned(), 1, &cause).await?;
     operator.program().ensure_running()?;
 

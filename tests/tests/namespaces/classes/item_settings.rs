@@ -143,6 +143,19 @@ async fn c48_a_copy_stays_while_admission_refuses_its_replacement() -> Result<()
     let (report, _) = planned(&world, "std", &copy("red"), &["--check"]).await?;
     says(&report["notes"].to_string(), &["copies get no dry run", "ConfigMap copy"])?;
 
+    // A new copy meets an object of the team.
+    maps(&world, "pay")
+        .create(&PostParams::default(), &serde_json::from_value(frozen("theirs", "team", &json!({})))?)
+        .await?;
+    let mut renamed = copy("blue");
+    renamed["resources"][0]["metadata"]["name"] = json!("theirs");
+    says(&planned(&world, "std", &renamed, &["--check"]).await?.0["groups"].to_string(), &["NotOwned"])?;
+    renamed["adoption"] = json!("Adopt");
+    says(
+        &planned(&world, "std", &renamed, &["--check"]).await?.0["notes"].to_string(),
+        &["overwrites an object of others"],
+    )?;
+
     sources.delete("source", &DeleteParams::default()).await?;
     create_source("bad").await?;
     says(&world.not_ready("pay", "AdmissionDenied").await?, &["its replacement is refused"])?;

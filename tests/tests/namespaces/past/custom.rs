@@ -127,7 +127,7 @@ async fn c148_a_dropped_field_goes_although_the_new_version_lacks_a_field_of_the
 
     edit(&world, "lacks.example.com/v2", &json!({ "key": "two" })).await?;
     let spec = rules(&world, "lacks.example.com/v2").get(NAME).await?.data["spec"].take();
-    ensure!(spec == json!({ "key": "two", "policy": "Keep" }), "{spec}");
+    ensure!(spec == json!({ "key": "two" }), "{spec}");
     Ok(())
 }
 

@@ -18,10 +18,11 @@ use nsclass_shared::{
     api_error::Action,
     class::schema::Schemas,
     identity::ObjectIdentity,
-    names::SOURCE_VERSION_ANNOTATION,
+    names::{MANAGED_LABEL, SOURCE_VERSION_ANNOTATION},
     reason::Reason,
     reconcile::namespace::{
-        Cause, Desired, LiveObject, ObjectRef, Outcome, Refusal, Step, Write, is_read_whole, is_role_binding,
+        Cause, Desired, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, Write, is_read_whole,
+        is_role_binding,
     },
     runtime::{ServedKinds, try_to_create},
     scope::WatchedNamespace,
@@ -144,6 +145,10 @@ pub(crate) async fn ask(
     if let Some(words) = unchecked_copies(report) {
         report.depend_on(writes::unchecked(words));
     }
+    if !report.suspended.is_empty() {
+        let names = first_few(&report.suspended, ", ");
+        report.depend_on(writes::unchecked(format!("suspended namespaces get no dry run: {names}")));
+    }
     split_groups(report, answers, &namespaces);
 }
 
@@ -217,16 +222,21 @@ impl Server {
             .iter()
             .filter(|(object, change)| simulation.recreated.contains(object) && !is_always_replaced(object, change));
         let recreated = recreated.map(|(object, _)| object.clone()).collect();
-        // Nothing stays in an object that is recreated.
-        for (_, findings) in shared.borrow_mut().iter_mut().filter(|(object, _)| simulation.recreated.contains(*object))
-        {
-            findings.warning = None;
+        for (object, findings) in shared.borrow_mut().iter_mut() {
+            if simulation.recreated.contains(object) {
+                findings.note_recreation();
+            }
         }
         DryRuns { problems: simulation.problems(), recreated, shared: shared.into_inner() }
     }
 
     async fn answer(&self, step: &Step, cause: Cause<'_>, shared: &RefCell<SharedByObject>) -> Option<Outcome> {
         match (step, step.as_patch()) {
+            (Step::Apply { object, manifest, precondition, .. }, _)
+                if !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null() =>
+            {
+                self.apply_copy(object, precondition, shared).await
+            }
             (Step::Apply { object, manifest, precondition, force }, _) => {
                 let write = Write::new(&object.identity, manifest, precondition, *force, cause);
                 self.apply(object, manifest, write, shared).await
@@ -263,7 +273,28 @@ impl Server {
         namespace.is_some_and(|name| self.new_namespaces.contains(name))
     }
 
-    /// `None` for copies, because the data of their sources is not read, and if the API server cannot judge yet.
+    /// A copy gets no dry run, because the data of its source is not read. Only an object of others in its way counts.
+    async fn apply_copy(
+        &self,
+        object: &ObjectRef,
+        precondition: &Precondition,
+        shared: &RefCell<SharedByObject>,
+    ) -> Option<Outcome> {
+        let words = match self.read(object).await {
+            Outcome::Read(Some(live)) if *precondition != Precondition::Uid(live.uid.clone()) => {
+                return Some(Outcome::PreconditionFailed);
+            }
+            Outcome::Read(Some(live)) if !live.labels.contains_key(MANAGED_LABEL) => {
+                "the copy overwrites an object of others"
+            }
+            Outcome::Read(_) => return None,
+            _ => "it is not checked whether the copy overwrites an object of others",
+        };
+        shared.borrow_mut().entry(object.identity.clone()).or_default().unknown = Some(words.to_owned());
+        None
+    }
+
+    /// `None` if the API server cannot judge yet.
     async fn apply(
         &self,
         object: &ObjectRef,
@@ -271,10 +302,6 @@ impl Server {
         write: Write<'_>,
         shared_by_object: &RefCell<SharedByObject>,
     ) -> Option<Outcome> {
-        if !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null() {
-            return None;
-        }
-
         if let Some(controller) = self.controller.as_ref()
             && is_role_binding(&object.identity)
             && let Some(refusal) = controller.refusal(manifest).await
@@ -291,7 +318,7 @@ impl Server {
         };
 
         let mut findings = writes::Findings::default();
-        let target = writes::Target { client: &self.client, api, resource, object };
+        let target = writes::Target { client: &self.client, api, resource, object, manifest };
         let is_update = write.action() == Action::Update;
         let (outcome, error) = target.dry_run(write, &mut findings).await;
         if is_update {

@@ -42,6 +42,16 @@ pub(super) struct Findings {
     pub(super) hides_a_removal: bool,
     /// Manager and path of each value of others that changes or goes.
     overwritten: BTreeSet<(String, String)>,
+    /// The same, if the object is created again.
+    lost_in_recreation: BTreeSet<(String, String)>,
+}
+
+impl Findings {
+    /// Nothing of others stays in an object that is recreated.
+    pub(super) fn note_recreation(&mut self) {
+        self.warning = None;
+        self.overwritten = std::mem::take(&mut self.lost_in_recreation);
+    }
 }
 
 /// The object that is written.
@@ -50,6 +60,7 @@ pub(super) struct Target<'a> {
     pub(super) api: Api<DynamicObject>,
     pub(super) resource: ApiResource,
     pub(super) object: &'a ObjectRef,
+    pub(super) manifest: &'a Value,
 }
 
 impl Target<'_> {
@@ -68,8 +79,14 @@ impl Target<'_> {
         if action == Action::Update {
             match ignore_not_found(with_managers(self.client, &self.api, name).await) {
                 Ok(stored) => live = json!(stored),
-                Err(error) => findings.unknown = Some(format!("what others have set in it is not checked: {error:#}")),
+                Err(error) => {
+                    let is_forbidden =
+                        matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code == 403);
+                    let cause = if is_forbidden { "you may not read it".to_owned() } else { sentence(error.as_ref()) };
+                    findings.unknown = Some(format!("what others have set in it is not checked: {cause}"));
+                }
             }
+            findings.lost_in_recreation = Write::overwritten(&live, self.manifest);
         }
 
         loop {

@@ -33,6 +33,7 @@ use entries::{Entries, HeldField};
 pub use dropped::shares_fields;
 pub(super) use entries::our_fields;
 pub use strategy::ends_rolling_updates;
+pub(super) use theirs::sets_replicas;
 
 /// The most fields of one manager in a message.
 const MAX_FIELDS: usize = 10;

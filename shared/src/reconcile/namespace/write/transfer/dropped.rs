@@ -42,7 +42,7 @@ fn overlaps(parent: &[String], ours: &Value, theirs: &Value) -> bool {
 
 /// An apply of `stringData` stores its keys in `data`, but its entry does not hold them there. They would go with the
 /// last key of the class.
-fn hold_string_data(entries: &mut Entries<'_>) {
+pub(super) fn hold_string_data(entries: &mut Entries<'_>) {
     let data = ["f:data".to_owned()];
     for entry in &mut entries.others {
         let keys = entry.at(&["f:stringData".to_owned()]).cloned().unwrap_or_default();

@@ -29,6 +29,14 @@ impl HeldField {
 pub(super) struct Entry(Value);
 
 impl Entry {
+    /// An empty entry of the subresource `scale`.
+    pub(super) fn of_scaling(live: &Value) -> Self {
+        Self(json!({
+            "manager": "scale", "operation": "Update", "subresource": "scale",
+            "apiVersion": live["apiVersion"], "fieldsType": "FieldsV1", "fieldsV1": {},
+        }))
+    }
+
     fn manager(&self) -> &str {
         self.0["manager"].as_str().unwrap_or_default()
     }

@@ -3,32 +3,28 @@
 use serde_json::Value;
 
 use super::{
+    dropped::hold_string_data,
     entries::{Entries, Entry, HeldField, below, children},
-    theirs::{give_string_data, is_empty, is_mark},
+    theirs::{give_string_data, is_empty, is_mark, record_scaling},
 };
 use crate::reconcile::namespace::{live::fields::PathStep, marks};
 
 /// The fields that differ between `live` and `result`, and that another manager holds and we do not.
 pub(super) fn find(live: &Value, result: &Value) -> Vec<HeldField> {
     let Some(mut entries) = Entries::even_without_ours(live) else { return Vec::new() };
+    record_scaling(&mut entries, live);
     if !marks::is_repaired(live) {
         give_string_data(&mut entries, live);
+    }
+    if live["kind"] == "Secret" {
+        hold_string_data(&mut entries);
     }
 
     let mut search = Search { ours: &entries.ours, found: Vec::new() };
     for (entry, fields) in entries.others_at(&[]) {
         search.compare(entry, &[], fields, live, result);
     }
-    search.found.extend(scaled_replicas(&entries, live, result));
     search.found
-}
-
-/// The API server records no manager for the first scaling of a workload whose `replicas` had been the default.
-fn scaled_replicas(entries: &Entries<'_>, live: &Value, result: &Value) -> Option<HeldField> {
-    let path = vec!["f:spec".to_owned(), "f:replicas".to_owned()];
-    let replicas = live["spec"]["replicas"].as_i64()?;
-    let is_lost = replicas != 1 && result["spec"]["replicas"] != replicas && entries.all_at(&path).next().is_none();
-    is_lost.then(|| HeldField { manager: "scale".to_owned(), path })
 }
 
 struct Search<'a> {

@@ -303,6 +303,14 @@ fn c34_an_empty_map_is_a_value_of_others_only_after_a_conflict() {
     }
 }
 
+#[test]
+fn c34_replicas_that_no_entry_holds_are_a_teams_unless_they_are_the_default() {
+    let workload = |replicas: u8| json!({ "apiVersion": "apps/v1", "spec": { "replicas": replicas, "paused": false } });
+    let applied =
+        |replicas| without_repair(workload(replicas), &[ours(&["spec/paused"])], workload(2), true).1["spec"].take();
+    assert_eq!([applied(1), applied(5)], [json!({ "replicas": 2, "paused": false }), json!({ "paused": false })]);
+}
+
 fn in_version(version: &str, mut entry: Value) -> Value {
     entry["apiVersion"] = json!(version);
     entry

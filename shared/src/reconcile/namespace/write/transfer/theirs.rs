@@ -24,6 +24,9 @@ pub(super) struct Theirs {
 /// one value only `after_conflict`.
 pub(super) fn divide(entries: &mut Entries<'_>, live: &Value, manifest: &Value, after_conflict: bool) -> Vec<Theirs> {
     give_string_data(entries, manifest);
+    if sets_replicas(manifest) {
+        record_scaling(entries, live);
+    }
 
     let mut walk = Walk { entries, after_conflict, theirs: Vec::new(), shared: Vec::new() };
     for (entry, fields) in entries.others_at(&[]) {
@@ -54,6 +57,22 @@ pub(super) fn give_string_data(entries: &mut Entries<'_>, manifest: &Value) {
                 entries.protects = true;
             }
         }
+    }
+}
+
+/// Whether it is a built-in workload with `replicas`.
+pub(in crate::reconcile::namespace::write) fn sets_replicas(object: &Value) -> bool {
+    object["apiVersion"] == "apps/v1" && !object["spec"]["replicas"].is_null()
+}
+
+/// The API server records no manager if a workload is scaled while no entry holds its `replicas`. This adds that entry.
+pub(super) fn record_scaling(entries: &mut Entries<'_>, live: &Value) {
+    let path = ["f:spec".to_owned(), "f:replicas".to_owned()];
+    if sets_replicas(live) && live["spec"]["replicas"] != 1 && entries.all_at(&path).next().is_none() {
+        let mut entry = Entry::of_scaling(live);
+        entry.set(&path, Some(json!({})));
+        entries.others.push(entry);
+        entries.protects = true;
     }
 }
 

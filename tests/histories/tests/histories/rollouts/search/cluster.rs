@@ -24,6 +24,8 @@ pub(super) enum Name {
     Production,
 }
 
+const SIZE: &str = "var.nsclass.io/size";
+
 pub(super) const NAMES: [Name; 3] = [Name::Canary, Name::SecondCanary, Name::Production];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -46,9 +48,9 @@ pub(super) enum NamespaceChange {
     IsUnhealthy,
     IsSuspended,
     LeavesScope,
-    /// It has another class, and asks for ours without the label that the item reads. An object of a team is in the way.
+    /// It has another class, and asks for ours with a wrong input. It also lacks the label that the item reads.
     WaitsToSwitch,
-    /// It gets that label.
+    /// That input is corrected.
     GetsInput,
     /// Ends the changes above.
     Heals,
@@ -182,7 +184,7 @@ impl Simulator {
     /// The generation stays the same, as after the edit of an included class.
     fn write(&self, operator: &mut Operator, version: u8, is_paused: bool) {
         let pause = format!("{PAUSE}s");
-        let mut annotations = json!({ OWNER: "{{ .Namespace.Labels.owner }}" });
+        let mut annotations = json!({ OWNER: "{{ .Namespace.Labels.owner }}", "size": "{{ .Inputs.size }}" });
         if self.waits_for_health {
             annotations["nsclass.io/wait-for"] = json!("Ready");
             annotations["nsclass.io/wait-timeout"] = json!(pause);
@@ -193,7 +195,12 @@ impl Simulator {
         let rollout = json!({ "canary": canary, "steps": [1], "pause": pause, "paused": is_paused });
 
         operator.classes.change("one", |class| class.metadata.generation = None);
-        operator.classes.write("one", json!({ "rollout": rollout, "resources": [quota] }), operator.now);
+        let inputs = json!({ "size": { "enum": ["small"], "default": "small" } });
+        operator.classes.write(
+            "one",
+            json!({ "rollout": rollout, "inputs": inputs, "resources": [quota] }),
+            operator.now,
+        );
     }
 
     fn changed_class(&self, number: usize, change: ClassChange) -> Operator {
@@ -252,11 +259,9 @@ impl Simulator {
             NamespaceChange::IsSuspended => patch(json!({ "annotations": { SUSPEND: "true" } })),
             NamespaceChange::LeavesScope => patch(json!({ "labels": { OUTSIDE: "true" } })),
             NamespaceChange::WaitsToSwitch => server = waiting_to_switch(server.name, stage),
-            NamespaceChange::GetsInput => patch(json!({ "labels": { OWNER: "a" } })),
+            NamespaceChange::GetsInput => patch(json!({ "labels": { SIZE: null } })),
             NamespaceChange::Heals => {
-                patch(json!({ "labels": { OWNER: "a", OUTSIDE: null }, "annotations": { SUSPEND: null } }));
-                let quota = Item::Quota.identity(server.name);
-                server.objects.retain(|identity, object| *identity != quota || object.is_marked());
+                patch(json!({ "labels": { OWNER: "a", OUTSIDE: null, SIZE: null }, "annotations": { SUSPEND: null } }));
             }
             NamespaceChange::LosesLabel => patch(json!({ "labels": { STAGE: null } })),
             NamespaceChange::IsDeleted => server.delete(&identity),
@@ -322,7 +327,7 @@ fn waiting_to_switch(name: &'static str, stage: &str) -> Server {
     let mut server = Server::new(name);
     server.create_namespace(&json!({ CLASS: "two", STAGE: stage }));
     let mut operator = Operator::new();
-    operator.servers = BTreeMap::from([(name, server)]);
+    operator.servers.insert(name, server);
     let item = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" } });
     operator.classes.write("two", json!({ "resources": [item] }), operator.now);
     operator.reconcile_class("two", &operator.scope());
@@ -330,12 +335,8 @@ fn waiting_to_switch(name: &'static str, stage: &str) -> Server {
 
     let mut server = operator.servers.remove(name).unwrap();
     assert_eq!(server.status().unwrap().inventory.len(), 1);
-    let metadata = json!({ "labels": { CLASS: "one" }, "annotations": {} });
+    let metadata = json!({ "labels": { CLASS: "one", SIZE: "huge" }, "annotations": {} });
     server.patch(&Host::Namespace.identity(name), &json!({ "metadata": metadata }));
-    server.create(
-        Item::Quota.identity(name),
-        json!({ "metadata": { "name": "compute" }, "spec": { "hard": { "pods": 9 } } }),
-    );
     server
 }
 
