@@ -29,7 +29,7 @@ pub use conflict::FieldConflict;
 use crate::{
     identity::ObjectIdentity,
     reason::Reason,
-    reconcile::namespace::{Outcome, Refusal},
+    reconcile::namespace::{Outcome, Refusal, Write},
 };
 
 /// The parts of a request that its response is interpreted with.
@@ -57,6 +57,13 @@ pub enum Action {
     /// A write or delete of our own records, such as a binding or the finalizer of a namespace, with a resourceVersion
     /// or UID as precondition.
     Record,
+}
+
+impl Action {
+    /// The kind of the apply of a write.
+    pub fn of(write: &Write<'_>) -> Self {
+        if write.is_creation() { Self::Create } else { Self::Update }
+    }
 }
 
 /// The meaning of an error response.

@@ -21,9 +21,11 @@ impl Refusals {
     /// A client for the watch of this resource.
     #[allow(clippy::disallowed_methods, reason = "it wraps a client that checks the leadership")]
     pub(crate) fn client_for(&self, resource: &'static str, client: &Client) -> Client {
-        let (refusals, inner) = (self.clone(), client.clone());
+        let refusals = self.clone();
+        let inner = client.clone();
         let service = tower::service_fn(move |request: http::Request<Body>| {
-            let (refusals, inner) = (refusals.clone(), inner.clone());
+            let refusals = refusals.clone();
+            let inner = inner.clone();
             async move {
                 let is_watch = request.uri().query().unwrap_or_default().split('&').any(|pair| pair == "watch=true");
                 let answer = inner.send(request).await?;

@@ -105,7 +105,8 @@ fn dropped_nulls(before: &Written, after: &Written) -> Vec<Finding> {
         return Vec::new();
     }
     let manifest = Written::parse(after.last_applied()).selectors();
-    let (old, new) = (before.selectors(), after.selectors());
+    let old = before.selectors();
+    let new = after.selectors();
     let changed = SelectorField::ALL.into_iter().filter(|field| field.of(&old) != field.of(&new));
     changed.flat_map(|field| field.nulls(&manifest)).collect()
 }

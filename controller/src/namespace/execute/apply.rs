@@ -93,13 +93,13 @@ impl Sender<'_> {
     async fn apply(&self, write: &Write<'_>) -> (Outcome, Option<Box<Status>>) {
         let Self { context, log, object, manifest, ref resource } = *self;
         let request = apply_request(&requests::url(&object.identity, resource), &object.identity.name, write);
-        let updated_resource = (write.action() == Action::Update).then_some(resource);
+        let updated_resource = (!write.is_creation()).then_some(resource);
         let error = match Box::pin(content::write(context, log, object, manifest, request, updated_resource)).await {
             Ok(outcome) => return (outcome, None),
             Err(error) => error,
         };
 
-        let outcome = api_errors::outcome(&error, write.action(), &object.identity, resource);
+        let outcome = api_errors::outcome(&error, Action::of(write), &object.identity, resource);
         if matches!(&outcome, Outcome::Refused(refusal) if refusal.reason == Reason::KindNotFound) {
             // The cached discovery of this API group is outdated.
             context.kinds.forget_group(&object.identity.group);

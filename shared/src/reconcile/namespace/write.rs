@@ -41,9 +41,7 @@ use serde_json::{
 };
 
 use super::{Cause, Outcome, Precondition, Purpose, Refusal};
-use crate::{
-    api::Drift, api_error::Action, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason,
-};
+use crate::{api::Drift, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason};
 use pull_secrets::has_pull_secrets;
 use transfer::{Transfer, ends_rolling_updates, our_fields, sets_replicas};
 
@@ -127,7 +125,7 @@ impl<'a> Write<'a> {
         self.version = version;
         let others_matter = if self.force { may_share } else { may_have_written || sets_replicas(self.manifest) };
         let can_empty_a_map = || custom::is_custom(self.object) && custom::has_empty_map(self.manifest);
-        self.needs_object = self.action() == Action::Update
+        self.needs_object = !self.is_creation()
             && (has_pull_secrets(self.object)
                 || pod_account::can_stay(self.object, self.manifest)
                 || (self.is_edit() && (others_matter || can_empty_a_map())));
@@ -231,9 +229,9 @@ impl<'a> Write<'a> {
         Ok(())
     }
 
-    /// Whether the apply creates or updates.
-    pub fn action(&self) -> Action {
-        if *self.precondition == Precondition::Absent { Action::Create } else { Action::Update }
+    /// Whether the apply creates the object. Otherwise it updates.
+    pub fn is_creation(&self) -> bool {
+        *self.precondition == Precondition::Absent
     }
 
     /// The apply.
@@ -281,7 +279,7 @@ impl<'a> Write<'a> {
     }
 
     fn retry_after(&self, reason: Reason, error: Option<&Status>) -> Option<Retry> {
-        if self.action() == Action::Create {
+        if self.is_creation() {
             return error
                 .is_some_and(|error| calico::refuses_version(self.object, error))
                 .then_some(Retry::Precondition);
@@ -313,7 +311,7 @@ impl<'a> Write<'a> {
     }
 
     fn is_edit(&self) -> bool {
-        self.action() == Action::Update && self.cause.purpose == Purpose::Converge
+        !self.is_creation() && self.cause.purpose == Purpose::Converge
     }
 
     fn ignores(&self) -> bool {

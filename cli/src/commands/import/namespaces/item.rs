@@ -354,7 +354,9 @@ fn template_for_field(
         return Some(usual_value);
     }
 
-    let (commonest_text, count) = commonest(members.iter().map(|member| text(value_of(member))))?;
+    // Of two amounts that are equally common, the smaller one wins.
+    let with_amount = |value: Value| (if is_quantity { quantity(&value) } else { None }, text(value));
+    let ((_, commonest_text), count) = commonest(members.iter().map(|member| with_amount(value_of(member))))?;
     // A value that only one namespace has is that of its team, and no default for new ones.
     let has_default = rule == FallbackRule::Default && (count > 1 || is_quantity);
     let default = has_default.then_some(commonest_text);

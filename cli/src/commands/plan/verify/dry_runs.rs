@@ -319,7 +319,7 @@ impl Server {
 
         let mut findings = writes::Findings::default();
         let target = writes::Target { client: &self.client, api, resource, object, manifest };
-        let is_update = write.action() == Action::Update;
+        let is_update = !write.is_creation();
         let (outcome, error) = target.dry_run(write, &mut findings).await;
         if is_update {
             shared_by_object.borrow_mut().insert(object.identity.clone(), findings);

@@ -71,7 +71,7 @@ impl Target<'_> {
         findings: &mut Findings,
     ) -> (Outcome, Option<Box<Status>>) {
         let name = &self.object.identity.name;
-        let action = write.action();
+        let action = Action::of(&write);
         let send = async |(params, patch)| self.api.patch(name, &PatchParams { dry_run: true, ..params }, &patch).await;
         let outcome_of = |error: &kube::Error| outcome(error, action, self.object, &self.resource);
 

@@ -91,6 +91,17 @@ fn c93_a_pattern_needs_four_namespaces_and_nine_tenths_of_the_objects() {
 }
 
 #[test]
+fn c93_of_two_equally_common_amounts_the_smaller_is_the_default() {
+    let objects = ["16", "16", "4", "4"].into_iter().enumerate().flat_map(|(index, cpu)| {
+        let name = format!("app-{index}");
+        [namespace(&name, &json!({})), quota(&name, &json!(cpu))]
+    });
+    let inputs = import(&objects.collect::<Vec<_>>()).object["spec"]["inputs"].take();
+    let defaults: Vec<&Value> = inputs.as_object().unwrap().values().map(|input| &input["default"]).collect();
+    assert_eq!(defaults, ["4"]);
+}
+
+#[test]
 fn c93_a_role_that_differs_is_required_although_its_binding_has_a_list() {
     let imported = import(&releases(4, |index, name, team| {
         let role = if index < 2 { "edit" } else { "view" };

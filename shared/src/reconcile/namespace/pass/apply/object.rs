@@ -463,7 +463,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
     async fn repair_replaced(&mut self, live: LiveObject, has_same_content: bool) -> Result<Applied, Break> {
         self.is_suspect = true;
         if (has_same_content && !self.repairs()) || self.desired.may_stay_deleted() {
-            if self.ownership(&live) == Ownership::Ours {
+            if has_same_content && self.ownership(&live) == Ownership::Ours {
                 // Only the new UID has to be recorded.
                 return Ok(Applied::Written { uid: live.uid, fields: self.recorded_fields() });
             }
