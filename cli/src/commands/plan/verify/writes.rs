@@ -115,6 +115,10 @@ impl Target<'_> {
                 }
             }
 
+            if let (Ok(_), Some(conflict)) = (&answer, write.hidden_conflict()) {
+                return (Outcome::Refused(conflict), None);
+            }
+
             let outcome = match &answer {
                 Ok(result) => {
                     findings.warning = write.warning();

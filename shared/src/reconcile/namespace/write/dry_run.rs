@@ -7,7 +7,10 @@ use kube::core::{Status, params::PatchParams};
 use serde_json::Value;
 
 use super::{Request, Write, custom, transfer, trial};
-use crate::reconcile::namespace::marks;
+use crate::{
+    reason::Reason,
+    reconcile::namespace::{Refusal, marks},
+};
 
 impl Write<'_> {
     /// The apply for a dry run. It forces if only the patch ends its conflicts.
@@ -32,6 +35,11 @@ impl Write<'_> {
             return Some(Self::correction(self.object, self.manifest, live, true));
         }
         (self.was_read && needs_a_patch).then(|| trial(&self.transfer.whole_edit(live, &self.body)))
+    }
+
+    /// The refusal of an apply whose dry run has passed, because only the patch records that a value is a team's.
+    pub fn hidden_conflict(&self) -> Option<Refusal> {
+        Some(Refusal { reason: Reason::ApplyConflict, message: self.transfer.conflicts_after_patch()? })
     }
 
     /// Whether the edit drops a field that the apply alone would keep.

@@ -48,6 +48,8 @@ pub struct Transfer {
     kept: Vec<HeldField>,
     /// The fields of the manifest that are left out, and in which other managers have another value.
     left_out: Vec<HeldField>,
+    /// The single values of others for which the manifest has another value, unless they are left out.
+    conflicts: Vec<HeldField>,
     /// Whether the apply would destroy something of others without the patch.
     protects: bool,
     /// Whether an apply that does not force has no conflict after the patch.
@@ -80,6 +82,8 @@ impl Transfer {
                 if differs {
                     transfer.left_out.push(field);
                 }
+            } else if differs && !parts::is_element(&field.path) {
+                transfer.conflicts.push(field);
             }
         }
         transfer
@@ -118,6 +122,11 @@ impl Transfer {
     /// Whether the edit drops a field that goes only because of the patch.
     pub fn moves_dropped_fields(&self) -> bool {
         !self.moved.is_empty()
+    }
+
+    /// The conflicts of the apply, if the patch gives fields to other managers.
+    pub(super) fn conflicts_after_patch(&self) -> Option<String> {
+        if self.protects { holders(&self.conflicts) } else { None }
     }
 
     pub(super) fn ends_all_conflicts(&self) -> bool {

@@ -1,6 +1,6 @@
 //! Finds the values of other managers that a write changes or removes (class.md C80).
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     dropped::hold_string_data,
@@ -11,7 +11,7 @@ use crate::reconcile::namespace::{live::fields::PathStep, marks};
 
 /// The fields that differ between `live` and `result`, and that another manager holds and we do not.
 pub(super) fn find(live: &Value, result: &Value) -> Vec<HeldField> {
-    let Some(mut entries) = Entries::even_without_ours(live) else { return Vec::new() };
+    let Some(mut entries) = Entries::even_without_ours(live) else { return without_managers(live, result) };
     record_scaling(&mut entries, live);
     if !marks::is_repaired(live) {
         give_string_data(&mut entries, live);
@@ -25,6 +25,27 @@ pub(super) fn find(live: &Value, result: &Value) -> Vec<HeldField> {
         search.compare(entry, &[], fields, live, result);
     }
     search.found
+}
+
+/// In an object without `managedFields`, all values count as others', unless the class has been repairing them.
+fn without_managers(live: &Value, result: &Value) -> Vec<HeldField> {
+    if !live.is_object() || marks::is_repaired(live) {
+        return Vec::new();
+    }
+    let mut fields = fields_of(live);
+    let keys = ["labels", "annotations"].map(|map| (format!("f:{map}"), fields_of(&live["metadata"][map])));
+    fields["f:metadata"] = keys.into_iter().collect();
+
+    let mut tracked = live.clone();
+    tracked["metadata"]["managedFields"] =
+        json!([{ "manager": "before-first-apply", "operation": "Update", "fieldsV1": fields }]);
+    find(&tracked, result)
+}
+
+/// All fields of a value in the format `FieldsV1`. A list counts as one value.
+fn fields_of(value: &Value) -> Value {
+    let fields = value.as_object().into_iter().flatten();
+    Value::Object(fields.map(|(name, child)| (format!("f:{name}"), fields_of(child))).collect())
 }
 
 struct Search<'a> {

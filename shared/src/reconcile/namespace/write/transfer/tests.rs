@@ -311,6 +311,23 @@ fn c34_replicas_that_no_entry_holds_are_a_teams_unless_they_are_the_default() {
     assert_eq!([applied(1), applied(5)], [json!({ "replicas": 2, "paused": false }), json!({ "paused": false })]);
 }
 
+#[test]
+fn c80_without_managed_fields_each_changed_value_is_overwritten() {
+    let live = json!({ "metadata": { "resourceVersion": "1", "labels": { "a": "1" } }, "rules": [1], "same": 1 });
+    let result = json!({ "metadata": { "resourceVersion": "2", "labels": { "a": "2" } }, "rules": [2], "same": 1 });
+    let paths: Vec<String> = overwritten(&live, &result).into_iter().map(|(_, path)| path).collect();
+    assert_eq!(paths, [".metadata.labels.a", ".rules"]);
+}
+
+#[test]
+fn c80_under_report_a_key_of_string_data_conflicts_only_after_the_patch() {
+    let secret = |value: &str| json!({ "kind": "Secret", "data": { "old": value } });
+    let entries = [ours(&["data/old"]), entry("helm", "Apply", &["stringData/old"])];
+    let conflicts =
+        |ignores| without_repair(secret("team"), &entries, secret("class"), ignores).0.conflicts_after_patch();
+    assert_eq!([conflicts(false), conflicts(true)], [Some(r#""helm" holds .data.old"#.to_owned()), None]);
+}
+
 fn in_version(version: &str, mut entry: Value) -> Value {
     entry["apiVersion"] = json!(version);
     entry
