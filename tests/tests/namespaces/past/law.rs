@@ -381,9 +381,11 @@ impl Fleet<'_> {
             let mut found = Vec::new();
 
             let is_edited = story.versions[self.edits] != story.versions[self.edits - 1];
-            let is_refused = after.failure(&name, kind).is_some_and(|reason| reason != "Drifted");
-            if is_edited && is_refused != self.prediction.is_refused(&name, kind) {
-                found.push(format!("refused: {is_refused}"));
+            let failure = after.failure(&name, kind);
+            let is_refused = failure.is_some_and(|reason| reason != "Drifted");
+            let predicted = self.prediction.refusal(&name, kind);
+            if is_edited && is_refused != predicted.is_some() {
+                found.push(format!("the binding says {failure:?}, and the plan {predicted:?}"));
             }
 
             let is_recreated = object["metadata"]["uid"] != tenant.uids[index];

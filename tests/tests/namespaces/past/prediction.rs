@@ -24,10 +24,10 @@ impl Prediction {
         Ok(Self(serde_json::from_str(&plan)?))
     }
 
-    pub(super) fn is_refused(&self, namespace: &str, kind: &Kind) -> bool {
+    pub(super) fn refusal(&self, namespace: &str, kind: &Kind) -> Option<&str> {
         let start = format!("{} {NAME}: ", kind.name());
-        let mut problems = self.of_namespace("groups", namespace).flat_map(|group| elements(&group["problems"]));
-        problems.any(|problem| problem.as_str().is_some_and(|problem| problem.starts_with(&start)))
+        let problems = self.of_namespace("groups", namespace).flat_map(|group| elements(&group["problems"]));
+        problems.filter_map(Value::as_str).find(|problem| problem.starts_with(&start))
     }
 
     pub(super) fn is_recreated(&self, namespace: &str, kind: &Kind) -> bool {

@@ -49,6 +49,50 @@ async fn c34_a_value_that_was_taken_over_unchanged_follows_an_edit_and_the_plan_
 }
 
 #[tokio::test]
+async fn c80_the_plan_names_the_conflicts_that_the_controller_meets_and_no_others() -> Result<()> {
+    let deployment = |image: &str, variables: Value, disks: Value| {
+        let labels = json!({ "app": "web" });
+        let pod = json!({ "containers": [{ "name": "web", "image": image, "env": variables }], "nodeSelector": disks });
+        json!({
+            "apiVersion": "apps/v1", "kind": "Deployment", "metadata": { "name": NAME },
+            "spec": { "selector": { "matchLabels": labels }, "template": { "metadata": { "labels": labels }, "spec": pod } },
+        })
+    };
+    let [old, new] = ["OLD", "NEW"].map(|name| json!({ "name": name, "value": "a" }));
+    let disks = json!({ "disk": "fast", "zone": "a" });
+
+    let world = Stage::open("c80-conflicts").await?;
+    world.namespace("pay").of_class("std").create().await?;
+    edit(&world, "Report", &deployment("one", json!([old]), disks.clone())).await?;
+
+    // As after a restore, another manager holds every field, and so the marks that each edit changes.
+    let api = objects(&world, "pay", "apps/v1", "Deployment", "deployments");
+    let mut entries = json!(api.get(NAME).await?.metadata.managed_fields);
+    entries[0]["manager"] = json!("velero");
+    entries[0]["operation"] = json!("Update");
+    api.patch(NAME, &PatchParams::default(), &Patch::Merge(json!({ "metadata": { "managedFields": entries } })))
+        .await?;
+
+    let problems = async |item: &Value| {
+        let (report, _) = planned(&world, "std", &class("Report", item), &["--check"]).await?;
+        Ok::<_, anyhow::Error>(report["groups"][0]["problems"].clone())
+    };
+    for (item, field) in [
+        (deployment("two", json!([old]), disks.clone()), r#"containers[name="web"].image"#),
+        (deployment("one", json!([old]), json!({ "disk": "fast" })), "nodeSelector"),
+    ] {
+        let conflict = format!(r#"Deployment web: "velero" owns .spec.template.spec.{field} (ApplyConflict)"#);
+        assert_eq!(problems(&item).await?, json!([conflict]));
+    }
+
+    let addition = deployment("one", json!([old, new]), disks);
+    assert_eq!(problems(&addition).await?, json!([]));
+    edit(&world, "Report", &addition).await?;
+    assert_eq!(api.get(NAME).await?.data["spec"]["template"]["spec"]["containers"][0]["env"], json!([old, new]));
+    Ok(())
+}
+
+#[tokio::test]
 async fn c31_under_ignore_an_object_that_no_team_has_written_is_not_read() -> Result<()> {
     let world = Stage::open("c31-ignore").await?;
     world.namespace("pay").of_class("std").create().await?;

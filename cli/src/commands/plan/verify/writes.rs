@@ -104,7 +104,12 @@ impl Target<'_> {
                 }
             }
 
-            let mut answer = send(write.apply_without_patch()).await;
+            let mut answer = send(write.apply()).await;
+            if let Err(kube::Error::Api(error)) = &mut answer
+                && let Some(forced) = write.skip_ended_conflicts(error)
+            {
+                answer = send(forced).await;
+            }
             if let Some(whole_edit) = write.whole_edit(&live, status_of(&answer)) {
                 let whole_answer = send(whole_edit).await;
                 let is_judged =

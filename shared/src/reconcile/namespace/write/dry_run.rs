@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use kube::core::{Status, params::PatchParams};
+use kube::core::Status;
 use serde_json::Value;
 
 use super::{Request, Write, custom, transfer, trial};
@@ -13,11 +13,16 @@ use crate::{
 };
 
 impl Write<'_> {
-    /// The apply for a dry run. It forces if only the patch ends its conflicts.
-    pub fn apply_without_patch(&self) -> Request {
-        let (params, apply) = self.apply();
-        let patch_ends_conflicts = self.transfer.patch().is_some() && self.transfer.ends_all_conflicts();
-        (PatchParams { force: self.force || patch_ends_conflicts, ..params }, apply)
+    /// Removes the conflicts that the patch ends from `error`, the response to the dry run of the apply. If that was all,
+    /// returns a forced apply in its place.
+    pub fn skip_ended_conflicts(&self, error: &mut Status) -> Option<Request> {
+        let causes = &mut error.details.as_mut().filter(|_| error.code == 409)?.causes;
+        let had_conflicts = !causes.is_empty();
+        causes.retain(|cause| !self.transfer.ends_conflict_in(&cause.field));
+        (had_conflicts && causes.is_empty()).then(|| {
+            let (params, apply) = self.apply();
+            (params.force(), apply)
+        })
     }
 
     /// One request with the result of all writes to the object `live`, if the apply alone does not show that result.

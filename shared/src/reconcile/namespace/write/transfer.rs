@@ -24,6 +24,7 @@ use serde_json::{Value, json};
 use crate::{
     reconcile::namespace::{
         fields::{beside, merge_patch},
+        live::fields::PathStep,
         marks,
     },
     text::{few, first_few},
@@ -50,9 +51,11 @@ pub struct Transfer {
     left_out: Vec<HeldField>,
     /// The single values of others for which the manifest has another value, unless they are left out.
     conflicts: Vec<HeldField>,
+    /// The changed values that the patch takes out of other entries.
+    shared: Vec<Vec<String>>,
     /// Whether the apply would destroy something of others without the patch.
     protects: bool,
-    /// Whether an apply that does not force has no conflict after the patch.
+    /// Whether it is certain that an apply which does not force has no conflict after the patch.
     ends_all_conflicts: bool,
 }
 
@@ -71,8 +74,8 @@ impl Transfer {
         after_conflict: bool,
     ) -> Self {
         let Some(mut entries) = Entries::even_without_ours(live) else { return Self::default() };
-        let fields_of_others = theirs::divide(&mut entries, live, manifest, after_conflict);
-        let mut transfer = Self::of_dropped_fields(entries, live, manifest);
+        let (fields_of_others, shared) = theirs::divide(&mut entries, live, manifest, after_conflict);
+        let mut transfer = Self { shared, ..Self::of_dropped_fields(entries, live, manifest) };
         transfer.ends_all_conflicts = ignores || fields_of_others.iter().all(|theirs| !theirs.differs);
 
         for theirs::Theirs { field, differs } in fields_of_others {
@@ -127,6 +130,15 @@ impl Transfer {
     /// The conflicts of the apply, if the patch gives fields to other managers.
     pub(super) fn conflicts_after_patch(&self) -> Option<String> {
         if self.protects { holders(&self.conflicts) } else { None }
+    }
+
+    /// Whether the patch takes this field from other managers. The API server writes its path like this in a conflict.
+    pub(super) fn ends_conflict_in(&self, field: &str) -> bool {
+        let step = |key: &String| match PathStep::parse(key) {
+            PathStep::Field(name) => format!(".{name}"),
+            element => element.readable(),
+        };
+        self.patch.is_some() && self.shared.iter().any(|path| path.iter().map(step).collect::<String>() == field)
     }
 
     pub(super) fn ends_all_conflicts(&self) -> bool {

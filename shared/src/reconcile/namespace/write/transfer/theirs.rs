@@ -18,11 +18,17 @@ pub(super) struct Theirs {
     pub(super) differs: bool,
 }
 
-/// Takes the shared values that the manifest changes out of other entries, and returns the fields that are theirs.
+/// Takes the shared values that the manifest changes out of other entries. Returns the fields that are theirs, and
+/// the paths of those values.
 ///
 /// `managedFields` do not show whether an empty map is one value or can have keys of several managers. So it counts as
 /// one value only `after_conflict`.
-pub(super) fn divide(entries: &mut Entries<'_>, live: &Value, manifest: &Value, after_conflict: bool) -> Vec<Theirs> {
+pub(super) fn divide(
+    entries: &mut Entries<'_>,
+    live: &Value,
+    manifest: &Value,
+    after_conflict: bool,
+) -> (Vec<Theirs>, Vec<Vec<String>>) {
     give_string_data(entries, manifest);
     if sets_replicas(manifest) {
         record_scaling(entries, live);
@@ -33,13 +39,14 @@ pub(super) fn divide(entries: &mut Entries<'_>, live: &Value, manifest: &Value, 
         walk.compare(entry, &[], fields, live, manifest);
     }
 
-    let Walk { theirs, shared, .. } = walk;
-    for path in shared.iter().filter(|path| theirs.iter().all(|theirs| theirs.field.path != **path)) {
+    let Walk { theirs, mut shared, .. } = walk;
+    shared.retain(|path| theirs.iter().all(|theirs| theirs.field.path != *path));
+    for path in &shared {
         for entry in &mut entries.others {
             entry.remove(path);
         }
     }
-    theirs
+    (theirs, shared)
 }
 
 /// An apply of `stringData` overwrites keys of `data`, but leaves them in our entry.
