@@ -412,7 +412,8 @@ fn add_missing(findings: &mut Vec<Finding>, rendered: &Rendered, settings: &Sett
 fn mistakes(class: &ReadClass<'_>, kinds: &KindTable) -> Vec<Finding> {
     let mistakes = class.compiled.items().iter().flat_map(|item| SCHEMAS.check(item, scope(kinds, item.gvk())));
     let qualified = |mistake: Finding| {
-        let doubt = if mistake.is_error() { ", unless your Kubernetes is newer than 1.33 and accepts it" } else { "" };
+        let doubt =
+            if mistake.is_error() { ", unless your Kubernetes is newer than this tool and accepts it" } else { "" };
         Finding { remedy: format!("{}{doubt}", mistake.remedy), ..mistake }
     };
     as_warnings(mistakes.map(qualified).collect())
