@@ -56,4 +56,6 @@ pub use supervise::{Ended, Supervisor, stop_on_signal};
 pub use telemetry::{LogFormat, init_logs};
 pub use timeline::{Timeline, WentBack};
 pub use trim::{KeepManagedFields, TrimAnswers};
-pub use watch::{FailureLog, PAGE, follow_watch, watch_cluster, watch_in_pages, watch_namespaced, watch_own};
+pub use watch::{
+    FailureLog, PAGE, follow_watch, noting_answers, watch_cluster, watch_in_pages, watch_namespaced, watch_own,
+};

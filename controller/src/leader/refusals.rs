@@ -1,14 +1,12 @@
 //! Notices that the API server keeps refusing a watch without which the leader can do nothing (scope.md S45).
-//!
-//! It goes by the answers to the requests, because a watch that works again can have no events.
 
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex},
 };
 
-use kube::{Client, client::Body};
-use nsclass_shared::{lease::RefusedWatch, mutex::lock};
+use kube::Client;
+use nsclass_shared::{lease::RefusedWatch, mutex::lock, runtime::noting_answers};
 
 /// So many refusals in a row take a few seconds. A single one can come from an API server that is starting.
 const LASTING: u32 = 4;
@@ -19,21 +17,9 @@ pub(crate) struct Refusals(Arc<Mutex<BTreeMap<&'static str, (u16, u32)>>>);
 
 impl Refusals {
     /// A client for the watch of this resource.
-    #[allow(clippy::disallowed_methods, reason = "it wraps a client that checks the leadership")]
     pub(crate) fn client_for(&self, resource: &'static str, client: &Client) -> Client {
         let refusals = self.clone();
-        let inner = client.clone();
-        let service = tower::service_fn(move |request: http::Request<Body>| {
-            let refusals = refusals.clone();
-            let inner = inner.clone();
-            async move {
-                let is_watch = request.uri().query().unwrap_or_default().split('&').any(|pair| pair == "watch=true");
-                let answer = inner.send(request).await?;
-                refusals.note(resource, is_watch, answer.status().as_u16());
-                Ok::<_, kube::Error>(answer)
-            }
-        });
-        Client::new(service, client.default_namespace())
+        noting_answers(client.clone(), move |is_watch, code| refusals.note(resource, is_watch, code))
     }
 
     fn note(&self, resource: &'static str, is_watch: bool, code: u16) {

@@ -1,5 +1,6 @@
 //! Creates all watches. Clippy's disallowed-methods forbids creating them elsewhere (scope.md S31).
 
+mod answers;
 mod pages;
 mod pauses;
 mod rebound;
@@ -17,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::ScopeHandle;
 use crate::scope::Verdict;
+pub use answers::noting_answers;
 pub use pauses::FailureLog;
 use rebound::Rebound;
 

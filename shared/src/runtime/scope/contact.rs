@@ -15,10 +15,11 @@ use std::{
 
 use kube::{
     Client,
-    client::Body,
     runtime::watcher::{self, Event},
 };
 use tokio::time::Instant;
+
+use crate::runtime::noting_answers;
 
 /// The time of the last contact. Clones share it.
 #[derive(Clone, Debug)]
@@ -76,20 +77,11 @@ impl Contact {
     /// Wraps the client to take note of each accepted watch.
     pub(super) fn wrap_client(&self, client: Client) -> Client {
         let contact = self.clone();
-        let namespace = client.default_namespace().to_owned();
-        let service = tower::service_fn(move |request: http::Request<Body>| {
-            let client = client.clone();
-            let contact = contact.clone();
-            async move {
-                let is_watch = request.uri().query().unwrap_or_default().split('&').any(|pair| pair == "watch=true");
-                let answer = client.send(request).await?;
-                if is_watch && answer.status().is_success() {
-                    contact.note_accepted_watch();
-                }
-                Ok::<_, kube::Error>(answer)
+        noting_answers(client, move |is_watch, code| {
+            if is_watch && code == 200 {
+                contact.note_accepted_watch();
             }
-        });
-        Client::new(service, namespace)
+        })
     }
 }
 
