@@ -84,7 +84,7 @@ pub(super) struct Namespace {
     is_unhealthy: bool,
     /// The version of its object.
     pub(super) version: Option<u8>,
-    /// It has the label, and is or was managed.
+    /// It has the label, and is or was managed with this class.
     pub(super) is_canary: bool,
     /// It is in the scope, ready and healthy.
     pub(super) is_well: bool,
@@ -311,8 +311,8 @@ impl Simulator {
         *self.numbers.entry(key).or_insert_with(|| {
             let labels = server.host(Host::Namespace).map_or(&Value::Null, |host| &host.json["metadata"]["labels"]);
             let is_in_scope = labels[OUTSIDE].is_null();
-            let is_canary =
-                server.is_active() && labels[STAGE] == "canary" && (is_in_scope || server.binding.is_some());
+            let was_managed = server.status().is_some_and(|status| status.requested_class == "one");
+            let is_canary = server.is_active() && labels[STAGE] == "canary" && (is_in_scope || was_managed);
             let ready = server.status().and_then(|status| get_condition(&status.conditions, "Ready"));
             let is_well = is_in_scope && !is_unhealthy && ready.is_some_and(|ready| ready.status == "True");
             let version = server.objects.get(&Item::Quota.identity(server.name)).map(|quota| version_of(&quota.json));
