@@ -209,7 +209,7 @@ fn places(class: &str, namespaces: &[NamespaceSummary]) -> Vec<u32> {
 }
 
 impl RolloutProgress {
-    fn has_reached(&self, class: &str, namespace: &str, is_canary: bool) -> bool {
+    pub(crate) fn has_reached(&self, class: &str, namespace: &str, is_canary: bool) -> bool {
         is_canary || place(class, namespace) < self.below
     }
 }

@@ -167,6 +167,11 @@ impl Messages<'_> {
             return dated(self.with_quote(fault) + &advice, fault.since);
         }
 
+        // A namespace that the rollout has not reached cannot recover, because it does not get the edit.
+        let progress = self.standing.state.progress.as_ref();
+        let is_reached =
+            progress.is_none_or(|progress| progress.has_reached(self.facts.class, name, summary.is_canary));
+
         match self.standing.record.canaries.iter().find(|canary| canary.namespace == name) {
             Some(CanaryRecord { healthy: true, timed_out: Some(cause), since, .. }) => HaltCause::New(format!(
                 "a canary was unhealthy for too long ({cause}). It has been healthy since {:.0}, and must stay so for one pause",
@@ -175,7 +180,7 @@ impl Messages<'_> {
             _ if summary.is_on_hold() => {
                 HaltCause::Gone(format!("{name} failed, and is now on hold ({})", summary.reason))
             }
-            _ if self.facts.unhealthy.is_some() && !summary.is_canary => {
+            _ if !is_reached || (self.facts.unhealthy.is_some() && !summary.is_canary) => {
                 HaltCause::Gone(format!("{name} failed, and is no longer a canary"))
             }
             _ => HaltCause::New(format!("{name} failed, and has not recovered yet")),

@@ -302,6 +302,23 @@ fn c72_a_canary_that_has_waited_to_switch_has_no_old_failures() {
     assert!(simulator.class(state.cluster).status.halted_by.is_some());
 }
 
+#[test]
+fn c72_a_halt_names_a_command_if_its_canary_comes_back_without_the_label() {
+    use NamespaceChange::{Fails, Heals, LosesLabel, WaitsToSwitch};
+
+    let (mut simulator, mut state) = start(false, &ONE_CANARY);
+    state.take(Step::Namespace(Name::Canary, Fails), &mut simulator);
+    state.settle(&mut simulator);
+    for change in [WaitsToSwitch, LosesLabel, Heals] {
+        state.take(Step::Namespace(Name::Canary, change), &mut simulator);
+    }
+    state.settle(&mut simulator);
+
+    assert_eq!(simulator.namespace(state.cluster, Name::Production).version, Some(0));
+    assert_eq!(simulator.class(state.cluster).advice, Some(ClassChange::Resume));
+    assert!(state.finishes(&mut simulator));
+}
+
 const ONE_CANARY: [Name; 2] = [Name::Canary, Name::Production];
 
 #[test]
