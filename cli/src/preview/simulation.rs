@@ -10,15 +10,16 @@ use futures::FutureExt;
 use jiff::SignedDuration;
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::{Adoption, Host, NamespaceClassBinding},
+    api::{Adoption, Drift, Host, NamespaceClassBinding},
     identity::ObjectIdentity,
     names::{
         ELSEWHERE_ANNOTATION, LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION,
         OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
     },
     reconcile::namespace::{
-        Cause, ClassState, Cluster, Confirmation, Decision, Desired, Failure, LiveObject, ObjectRef, Outcome,
-        Precondition, Requeue, Situation, Step, Trial, Waiting, cluster_role_of, reconcile, with_fields,
+        Cause, ClassState, Cluster, Confirmation, Decision, Desired, Failure, Inspected, LiveObject, ObjectRef,
+        Outcome, Precondition, Requeue, Situation, Step, Suspect, Trial, Waiting, cluster_role_of, reconcile,
+        with_fields,
     },
     scope::WatchedNamespace,
 };
@@ -91,6 +92,8 @@ pub(crate) struct Simulation<'a> {
     pub(crate) changes: BTreeMap<ObjectIdentity, Change>,
     /// The objects that the pass has deleted in order to create them again.
     pub(crate) recreated: BTreeSet<ObjectIdentity>,
+    /// The objects that need no edit, and are written only to undo what others may have changed.
+    pub(crate) repaired: BTreeSet<ObjectIdentity>,
     pub(crate) failures: Vec<Failure>,
     /// What the first grants of the namespace wait for because of the `failures`.
     awaited: Option<String>,
@@ -119,11 +122,22 @@ impl<'a> Simulation<'a> {
             decisions: BTreeMap::new(),
             changes: BTreeMap::new(),
             recreated: BTreeSet::new(),
+            repaired: BTreeSet::new(),
             failures: Vec::new(),
             awaited: None,
             paced: None,
             delay: None,
         }
+    }
+
+    /// An object is not repaired while its edit is refused. So if the failing objects for which `is_edited` holds get
+    /// their earlier manifest back, they count as changed by others.
+    pub(crate) fn with_blocked_repairs(mut self, is_edited: impl Fn(&ObjectIdentity) -> bool) -> Self {
+        let failing = self.all_desired().iter().filter(|desired| self.fails_today(&desired.identity));
+        let blocked = failing.filter(|desired| desired.settings.drift == Drift::Repair && is_edited(&desired.identity));
+        self.situation.observed.suspects =
+            blocked.map(|desired| (desired.identity.clone(), Suspect::default())).collect();
+        self
     }
 
     /// Runs to the end, without a request.
@@ -169,8 +183,12 @@ impl<'a> Simulation<'a> {
 
     /// The object as the class of the namespace wants it.
     pub(crate) fn desired(&self, object: &ObjectIdentity) -> Option<&Desired> {
-        let Some((_, ClassState::Accepted(_, class))) = &self.situation.observed.requested else { return None };
-        class.desired.iter().find(|desired| desired.identity == *object)
+        self.all_desired().iter().find(|desired| desired.identity == *object)
+    }
+
+    fn all_desired(&self) -> &[Desired] {
+        let Some((_, ClassState::Accepted(_, class))) = &self.situation.observed.requested else { return &[] };
+        &class.desired
     }
 
     /// Whether the stored binding reports this object as failing.
@@ -220,6 +238,7 @@ impl<'a> Simulation<'a> {
                 }
                 Outcome::Read(live.map(Box::new))
             }
+            Step::Inspect { object, .. } => self.recorded(&object.identity).map_or(Outcome::Read(None), differs),
             Step::Apply { object, precondition: Precondition::Absent, .. } if foreign(object).is_some() => {
                 Outcome::PreconditionFailed
             }
@@ -266,6 +285,10 @@ impl<'a> Simulation<'a> {
         let change = match (step, &outcome) {
             (Step::AskPace { class }, _) => {
                 self.paced = Some(class.clone());
+                None
+            }
+            (Step::Inspect { object, .. }, _) => {
+                self.repaired.insert(object.identity.clone());
                 None
             }
             (Step::Apply { object, manifest, precondition: Precondition::Absent, .. }, Outcome::Applied { .. }) => {
@@ -369,6 +392,11 @@ impl<F: AsyncFn(Question<'_>) -> Option<Outcome>> Cluster for Assumed<'_, '_, F>
         // Nothing is really taken away.
         Confirmation::Confirmed
     }
+}
+
+/// The outcome of a comparison that finds a difference, in fields that are not known.
+pub(crate) fn differs(live: LiveObject) -> Outcome {
+    Outcome::Inspected(Box::new(Inspected { live, difference: Ok(Some(json!({}))) }))
 }
 
 /// Applies the part of a merge patch that is for labels or annotations.

@@ -241,6 +241,44 @@ async fn c80_a_failing_object_is_planned_if_its_settings_change_and_not_otherwis
 }
 
 #[tokio::test]
+async fn c80_the_plan_of_an_undo_shows_the_repair_that_the_refused_edit_has_blocked() -> Result<()> {
+    let mut item = deployment(0);
+    item["spec"]["minReadySeconds"] = json!(100);
+    let (world, api) = adopted("c80-blocked", DEPLOYMENT, &item).await?;
+    let mut typo = item.clone();
+    typo["spec"]["template"]["spec"]["containers"][0]["name"] = json!("Web");
+    world.class("std", class(&typo)).await?;
+    world.not_ready("pay", "InvalidManifest").await?;
+
+    let by_hand = PatchParams { field_manager: Some("kubectl-edit".into()), ..PatchParams::default() };
+    let plan_after = async |spec: Value| {
+        api.patch(NAME, &by_hand, &Patch::Strategic(json!({ "spec": spec }))).await?;
+        let (report, changes) = planned(&world, "std", &class(&item), &["--check"]).await?;
+        ensure!(changes.len() == 1 && report["groups"][0]["problems"] == json!([]), "{report}");
+        Ok(report)
+    };
+
+    // A repair that is not valid does not refuse the undo.
+    let report = plan_after(json!({ "minReadySeconds": 10, "progressDeadlineSeconds": 50 })).await?;
+    says(&report["notes"].to_string(), &["a repair would fail", "must be greater than minReadySeconds"])?;
+
+    let variable =
+        json!({ "name": "LAST", "value": null, "valueFrom": { "fieldRef": { "fieldPath": "metadata.name" } } });
+    let pod = json!({ "containers": [{ "name": "web", "env": [variable] }] });
+    let report = plan_after(json!({ "progressDeadlineSeconds": 600, "template": { "spec": pod } })).await?;
+    let overwritten = report["overwritten"].as_array().context("a list")?;
+    let fields: Vec<&Value> = overwritten.iter().map(|entry| &entry["field"]).collect();
+    let source = r#".spec.template.spec.containers[name="web"].env[name="LAST"].valueFrom"#;
+    assert_eq!(json!(fields), json!([".spec.minReadySeconds", source]));
+
+    edit(&world, &item).await?;
+    let spec = api.get(NAME).await?.data["spec"].take();
+    assert_eq!(spec["minReadySeconds"], 100);
+    assert_eq!(spec["template"]["spec"]["containers"][0]["env"], json!([{ "name": "LAST", "value": "a" }]));
+    Ok(())
+}
+
+#[tokio::test]
 async fn c148_c149_a_refused_edit_changes_nothing_and_after_its_undo_a_team_still_keeps_its_own() -> Result<()> {
     let (world, api) = adopted("c148-refused", DEPLOYMENT, &deployment(0)).await?;
     let container = json!({ "name": "web", "env": [{ "name": "MINE", "value": "b" }] });

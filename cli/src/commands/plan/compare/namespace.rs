@@ -86,9 +86,10 @@ impl Comparison<'_> {
         let existing = self.existing;
 
         // `then` is what the operator does after the change, and `anyway` what it does without the change.
-        let then = self.next.simulation(after, binding).run(self.existing);
-        let interim = self.interim(after, binding);
         let anyway = LazyCell::new(|| now.simulation(before, binding).run(existing));
+        let is_edited = |object: &_| matches!(anyway.changes.get(object), Some(simulation::Change::Updated(_)));
+        let then = self.next.simulation(after, binding).with_blocked_repairs(is_edited).run(self.existing);
+        let interim = self.interim(after, binding);
 
         let meanwhile = interim.as_ref().map_or(&then, |interim| &interim.simulation);
         if then.changes.is_empty() && meanwhile.changes.is_empty() {

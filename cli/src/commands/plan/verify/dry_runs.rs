@@ -21,7 +21,7 @@ use nsclass_shared::{
     names::{MANAGED_LABEL, SOURCE_VERSION_ANNOTATION},
     reason::Reason,
     reconcile::namespace::{
-        Cause, Desired, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, Write, is_read_whole,
+        Cause, Desired, Failure, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, Write, is_read_whole,
         is_role_binding,
     },
     runtime::{ServedKinds, try_to_create},
@@ -47,7 +47,7 @@ use crate::{
         classes::Classes,
         existing::ExistingObjects,
         live::live,
-        simulation::{Question, Simulation},
+        simulation::{Question, Simulation, differs},
     },
 };
 
@@ -119,21 +119,25 @@ pub(crate) async fn ask(
 ) {
     let namespaces: HashMap<String, &WatchedNamespace> =
         cluster.namespaces.iter().map(|namespace| (namespace.name_any(), namespace)).collect();
+    let asked = choose_namespaces(report, check, server);
+    let effects: HashMap<&String, &Effect> =
+        report.groups.iter().flat_map(|group| group.namespaces.iter().map(|name| (name, &group.effect))).collect();
     let dry_runs = async |name: String| {
         let namespace = namespaces[&name];
         let relabelled = edit.relabel(namespace);
         let labelled = next.labelled(relabelled.as_ref().unwrap_or(namespace));
-        let answer = server.dry_runs(next.simulation(&labelled, cluster.bindings.get(&name))).await;
-        (name, answer)
+        let is_shown = |object: &_| effects[&name].changes.iter().any(|change| change.is_of(object, namespace));
+        let simulation = next.simulation(&labelled, cluster.bindings.get(&name)).with_blocked_repairs(is_shown);
+        (name, server.dry_runs(simulation).await)
     };
 
-    let asked = choose_namespaces(report, check, server);
     let mut pending = stream::iter(asked.iter().cloned().map(&dry_runs)).buffer_unordered(CHECKED_AT_ONCE);
     let mut answers = HashMap::new();
     while let Some((name, answer)) = pending.next().await {
         answers.insert(name, answer);
         progress(&format!("asking the API server: namespace {} of {}", answers.len(), asked.len()));
     }
+    drop(pending);
     progress("");
 
     let not_asked = report.groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
@@ -227,6 +231,16 @@ impl Server {
                 findings.note_recreation();
             }
         }
+
+        // Such an object has its manifest already, so the change itself is not refused.
+        let is_repair =
+            |failure: &mut Failure| failure.object.as_ref().is_some_and(|it| simulation.repaired.contains(it));
+        for Failure { object, message, .. } in simulation.failures.extract_if(.., is_repair) {
+            if let Some(object) = object {
+                shared.borrow_mut().entry(object).or_default().warning =
+                    Some(format!("a repair would fail: {message}"));
+            }
+        }
         DryRuns { problems: simulation.problems(), recreated, shared: shared.into_inner() }
     }
 
@@ -243,6 +257,11 @@ impl Server {
             }
             _ if step.object().is_some_and(|object| self.lacks_namespace_of(object)) => None,
             (Step::Read(object), _) => Some(self.read(object).await),
+            (Step::Inspect { object, .. }, _) => match self.read(object).await {
+                Outcome::Read(Some(live)) => Some(differs(*live)),
+                // The dry run of the write says so too, if the object is gone or may not be read.
+                _ => None,
+            },
             (_, Some((object, patch))) => Some(self.patch(object, patch).await),
             (_, None) => None,
         }
