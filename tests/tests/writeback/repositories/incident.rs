@@ -85,7 +85,9 @@ async fn f73_f74_a_refused_image_withholds_all_but_the_replicas_whose_first_over
     ensure!(!incident.last_message()?.contains("will not arrive"));
     ensure!(incident.origin.files()?[PATCH].ends_with("spec:\n  replicas: 7\n"));
 
-    let report = incident.stage.report("refused", |report| report.refused.count == 1 && report.pending == 0).await?;
+    let tip = incident.origin.log()?.remove(0).id;
+    let report = incident.stage.report("the push is reported", |report| report.revision.as_ref() == Some(&tip)).await?;
+    ensure!(report.refused.count == 1 && report.pending == 0, "{report:?}");
     let container = "spec.template.spec.containers[name=app]";
     let waiting = format!("These fields wait: {container}.env[name=LOG], {container}.image");
     ensure!(report.synced.message.ends_with(&waiting), "{report:?}");
