@@ -23,7 +23,7 @@ use nsclass_shared::{
     names::{FIELD_MANAGER, MANAGED_LABEL},
     reconcile::namespace::fields::merge_patch,
 };
-use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, World, eventually};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, PATIENT_LEADER, World, eventually};
 use serde_json::{Value, json};
 
 use super::{
@@ -53,7 +53,8 @@ async fn play(dice: &mut Rng) -> Result<()> {
     for (kind, specs) in &table.definitions {
         cp.apply_yaml(&definition("past.example.com", kind, specs).to_string()).await?;
     }
-    let start = async || Operator::start(&cp, OperatorOptions::default()).await;
+    let options = OperatorOptions { config: PATIENT_LEADER.to_owned(), ..OperatorOptions::default() };
+    let start = async || Operator::start(&cp, options.clone()).await;
     let mut fleet = Fleet::new(&cp, &table.kinds, dice)?;
 
     let operator = start().await?;
