@@ -4,8 +4,9 @@ use std::{collections::BTreeSet, fs, path::Path};
 
 use anyhow::{Context, Result, bail, ensure};
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::ConfigMap;
 use kube::{
-    ResourceExt,
+    Api, ResourceExt,
     api::{DeleteParams, Patch, PatchParams},
 };
 use nsclass_testkit::{
@@ -41,6 +42,7 @@ const TAKEN_BACK: &str = "key nsclass.io/taken-back";
 /// Suspended targets have no name of their own. They came in the same release as this value.
 const SUSPENDED_TARGETS: &str = "flag nsclass plan --fail-on=network";
 const CANARY_EVIDENCE: &str = "field v1alpha1/NamespaceClass status.rolloutRecord.awaitsCanary";
+const ITEM_SETTINGS: &str = "key nsclass.io/immutable";
 
 /// The texts of `config.yaml` and `export.json`. `names` tells which features the release has.
 pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String>) -> Result<(String, String)> {
@@ -157,7 +159,28 @@ async fn make_changes(cp: &ControlPlane, cli: &Path, names: &BTreeSet<String>) -
     if names.contains(CANARY_EVIDENCE) {
         await_canary(cp).await?;
     }
+    if names.contains(ITEM_SETTINGS) {
+        use_item_settings(cp).await?;
+    }
     Ok(())
+}
+
+/// An edit recreates an immutable object. Then a team changes two objects, which their items do not repair.
+async fn use_item_settings(cp: &ControlPlane) -> Result<()> {
+    let manifests = include_str!("item_settings.yaml");
+    cp.apply_yaml(manifests).await?;
+    until(cp, CLASS, "seeded", |status| is_ready(status) && status["namespaces"]["ready"] == 1).await?;
+
+    cp.apply_yaml(&manifests.replace("edition: first", "edition: second")).await?;
+    until(cp, CLASS, "seeded", |status| is_ready(status) && status["observedGeneration"] == 2).await?;
+
+    let config_maps = Api::<ConfigMap>::namespaced(cp.admin(), "seeded");
+    let edit = Patch::Merge(json!({ "data": { "owner": "team" } }));
+    for name in ["ignored", "reported"] {
+        config_maps.patch(name, &PatchParams::default(), &edit).await?;
+    }
+    until(cp, BINDING, "seeded", |status| has_reason(status, "Drifted")).await?;
+    until(cp, CLASS, "seeded", |status| status["namespaces"]["failing"] == 1).await
 }
 
 /// The only canary has an old failure in the edited item, so the rollout waits for it.
