@@ -19,7 +19,6 @@ pub mod certs;
 mod change_log;
 mod claims;
 mod class;
-mod compatibility;
 pub mod leader;
 pub mod licence;
 pub mod metrics;

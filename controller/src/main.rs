@@ -1,7 +1,7 @@
 //! `nsclass-controller`: see `--help`.
 
 use clap::Parser;
-use nsclass_controller::{args::CommandLine, run::run_as};
+use nsclass_controller::{args::CommandLine, run::run};
 use nsclass_shared::runtime::run_process;
 use tokio_util::sync::CancellationToken;
 
@@ -16,5 +16,5 @@ fn main() -> std::process::ExitCode {
     // An error means that the process already has a TLS provider.
     let _ = nsclass_certs::tls_provider().install_default();
     let CommandLine { args, role, .. } = CommandLine::parse();
-    run_process("nsclass-controller", args, |args, settings| run_as(role, args, settings, CancellationToken::new()))
+    run_process("nsclass-controller", args, |args, settings| run(role, args, settings, CancellationToken::new()))
 }

@@ -87,12 +87,6 @@ impl ObjectIdentity {
         self.elsewhere(home).map(|namespace| format!(" in namespace {namespace}")).unwrap_or_default()
     }
 
-    /// The name as one segment of a URL path.
-    #[deprecated(since = "0.11.0", note = "kube encodes names itself, so pass `name`")]
-    pub fn url_name(&self) -> String {
-        text::url_segment(&self.name)
-    }
-
     /// Group and kind.
     pub fn group_kind(&self) -> GroupKind {
         GroupKind { group: self.group.clone(), kind: self.kind.clone() }

@@ -16,7 +16,7 @@
 //! | say why something failed | [`reason`], [`api_error`] |
 //! | run a process | `runtime`, [`lease`], [`usage`] |
 //!
-//! The other modules are small helpers, or the paths of earlier releases.
+//! The other modules are small helpers.
 //!
 //! # Render a class
 //!
@@ -64,7 +64,6 @@ pub mod backoff;
 pub mod catalog;
 pub mod claims;
 pub mod class;
-mod compatibility;
 pub mod config;
 pub mod deprecated;
 pub mod identity;
@@ -86,5 +85,3 @@ mod testing;
 pub mod text;
 pub mod usage;
 pub mod validity;
-
-pub use compatibility::{class_pass, plan, wanted};

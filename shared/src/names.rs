@@ -72,17 +72,6 @@ pub const KEYS_ANNOTATION: &str = "nsclass.io/keys";
 /// Annotation on an item: the guarded key with a list. Each element gives one object (class.md C69). As a key in an
 /// element of a list, it repeats that element (C76).
 pub const FOR_EACH_ANNOTATION: &str = "nsclass.io/for-each";
-/// Some of the annotations under `nsclass.io/` that an item can have.
-#[deprecated(since = "0.5.0", note = "incomplete; use `class::is_item_annotation`")]
-pub const ITEM_ANNOTATIONS: [&str; 7] = [
-    TEMPLATE_ANNOTATION,
-    ON_DELETE_ANNOTATION,
-    EXACT_ANNOTATION,
-    WHEN_ANNOTATION,
-    FROM_ANNOTATION,
-    KEYS_ANNOTATION,
-    FOR_EACH_ANNOTATION,
-];
 
 /// Annotation on a class or a namespace: removals are not slowed down until this time (RFC 3339; class.md C47).
 pub const ALLOW_REMOVALS_ANNOTATION: &str = "nsclass.io/allow-removals-until";

@@ -36,7 +36,6 @@ pub struct RolloutState {
 /// class.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Checkpoint {
     /// As in [`RolloutProgress`].
     pub previous: Revision,

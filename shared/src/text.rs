@@ -15,7 +15,7 @@ pub use few::{and_more, counted, few, first_few};
 pub(crate) use hex::hash_of_text;
 pub use hex::hex;
 pub(crate) use name::is_plain_name;
-pub use name::{shell_word, url_segment};
+pub use name::shell_word;
 pub use plain::without_debug;
 pub use remedy::{before_remedy, with_remedy};
 pub(crate) use typo::distance;

@@ -340,7 +340,7 @@ async fn write(
         context.class_queue.add_at(&name, Instant::now() + STATUS_EVERY);
     }
 
-    let Some(status) = outcome.full_status else { return Ok(()) };
+    let Some(status) = outcome.status else { return Ok(()) };
     if let Some(next) = memory.next_write(&name) {
         context.class_queue.add_at(&name, next);
         return Ok(());

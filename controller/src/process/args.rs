@@ -13,7 +13,6 @@ use nsclass_shared::{
 /// The cluster is found as kubectl does it: from $KUBECONFIG, ~/.kube/config, or the pod's service account.
 #[derive(Parser, Debug, Clone)]
 #[command(name = "nsclass-controller", version, about, long_about, after_help = EXAMPLES)]
-#[non_exhaustive]
 pub struct CommandLine {
     /// The flags that have a setting in the file, and those that all processes share.
     #[command(flatten)]
@@ -26,7 +25,6 @@ pub struct CommandLine {
 
 /// What a process does if write-back is enabled.
 #[derive(ValueEnum, Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Role {
     /// Classes and write-back.
     All,

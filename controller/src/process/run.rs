@@ -57,20 +57,11 @@ use crate::{
 /// How long tasks may take to end after SIGTERM.
 const GRACE: Duration = Duration::from_secs(25);
 
-/// [`run_as`] with all roles.
-///
-/// # Errors
-/// As [`run_as`].
-#[deprecated(since = "0.5.0", note = "use `run_as` with `Role::All`")]
-pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
-    run_as(Role::All, args, settings, shutdown).await
-}
-
 /// Runs in this role until `shutdown`, SIGTERM or SIGINT.
 ///
 /// # Errors
 /// The cluster cannot be used, or a task failed.
-pub async fn run_as(role: Role, args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
+pub async fn run(role: Role, args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
     let mut tasks = Supervisor::new(shutdown.clone());
     match role {
         Role::Writeback => writer::start(args, settings, &mut tasks, &shutdown).await?,

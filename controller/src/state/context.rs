@@ -29,12 +29,6 @@ pub(crate) fn class_or_empty(namespace: &WatchedNamespace) -> &str {
     catalog::class_of(namespace).unwrap_or_default()
 }
 
-/// The class that a namespace requests, or an empty string.
-#[deprecated(since = "0.12.0", note = "use `nsclass_shared::catalog::class_of`")]
-pub fn class_of(namespace: &WatchedNamespace) -> &str {
-    class_or_empty(namespace)
-}
-
 /// The metadata of a watched CRD.
 pub type WatchedDefinition = PartialObjectMeta<CustomResourceDefinition>;
 

@@ -325,9 +325,6 @@ pub struct InventoryEntry {
     /// The object existed in an earlier namespace with this name, so a backup may have brought it back.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub renewed: bool,
-    /// Not used. Every role binding that gets another role is created again.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub recreate: bool,
     /// True for a grant that was withdrawn. It is removed without waiting.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub revoked: bool,

@@ -77,7 +77,6 @@ use super::{
     )
 )]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ClassSpec {
     /// Names of other classes whose `resources` and `namespaceMetadata` this class has too. An item in `resources`
     /// replaces an included one with the same group, kind and name. Included items keep the settings `adoption`,

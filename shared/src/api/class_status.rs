@@ -17,7 +17,6 @@ use crate::reason::Remark;
 /// The state of the namespaces of this class. The controller writes it, and `nsclass rollout` can lift a halt in it.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct FullClassStatus {
     /// The counts, the revision and the conditions.
     #[serde(flatten)]
@@ -112,7 +111,6 @@ impl Deref for FullClassStatus {
 // The status is merged, so empty fields are written too.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct RolloutRecord {
     /// When the current rollout began, or the first of those that it has replaced.
     #[serde(default)]
@@ -143,7 +141,6 @@ pub struct RolloutRecord {
 /// The health of a canary during its step.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct CanaryRecord {
     /// The name of the canary.
     pub namespace: String,
@@ -162,7 +159,6 @@ pub struct CanaryRecord {
 /// A request to end the current step of a rollout.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Promotion {
     /// The revision that is being rolled out. The request has no effect on any other.
     pub revision: Revision,

@@ -11,7 +11,6 @@ pub(crate) const MAX_VALUE_LENGTH: usize = 4096;
 
 /// The declaration of one input.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct InputSpec {
     /// What a value must be: `string` (the default), `integer`, `boolean`, `quantity` or `list`.
     #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
@@ -39,7 +38,6 @@ pub struct InputSpec {
 /// What the value of an input must be.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum InputType {
     /// Any text.
     #[default]
@@ -66,7 +64,6 @@ fn default_schema(_: &mut SchemaGenerator) -> Schema {
 /// A constant as its author wrote it. `8` equals `"8"`.
 #[derive(Serialize, Deserialize, Clone, Debug)]
 #[serde(transparent)]
-#[non_exhaustive]
 pub struct Literal(pub Value);
 
 impl Literal {

@@ -37,7 +37,6 @@ pub(super) struct UsedInput {
 
 /// A key that does not fit its input.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BadValue {
     /// The name of the input.
     pub name: String,
@@ -67,7 +66,6 @@ impl fmt::Display for BadValue {
 
 /// An input in one namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct InputValue {
     /// The name of the input.
     pub name: String,
@@ -85,7 +83,6 @@ pub struct InputValue {
 
 /// Where the value of an input is from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum InputSource {
     /// The annotation of the namespace.
     Annotation,

@@ -144,7 +144,6 @@ fn hash(value: impl Hash) -> u64 {
 
 /// A key under `var.nsclass.io/` that nothing reads, and that was probably meant to be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Slip {
     /// The label or annotation.
     pub key: Variable,

@@ -33,7 +33,6 @@ static NO_KEYS: BTreeMap<String, String> = BTreeMap::new();
 
 /// A class together with the classes that it includes.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Outline {
     /// Its items, without those that an including class replaces.
     pub items: Vec<ItemOutline>,
@@ -45,7 +44,6 @@ pub struct Outline {
 
 /// One item.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ItemOutline {
     /// Its kind and name, such as `ConfigMap tools/<namespace>`.
     pub title: String,
@@ -64,7 +62,6 @@ pub struct ItemOutline {
 
 /// A role that a role binding gives to one subject.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct GivenRole {
     /// Such as `Group devs`, or `Group <each of the input groups>`.
     pub subject: String,

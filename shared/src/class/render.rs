@@ -138,18 +138,6 @@ impl CompiledClass<'_> {
         .0
     }
 
-    /// [`Self::render_under`] the default policy.
-    #[deprecated(since = "0.5.0", note = "use `CompiledClass::render_under`")]
-    pub fn render(
-        &self,
-        variables: &Variables<'_>,
-        last: Option<&Variables<'_>>,
-        kinds: &dyn Kinds,
-        guarded: &GuardedKeys,
-    ) -> Rendered {
-        self.render_under(&Policy::default(), variables, last, kinds, guarded)
-    }
-
     /// The item that gives this object to a namespace with these values.
     pub fn item_for(
         &self,

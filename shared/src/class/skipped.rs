@@ -9,7 +9,6 @@ use crate::{
 
 /// An item that a condition or an empty list leaves out.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Skipped {
     /// Its kind.
     pub kind: GroupKind,

@@ -3,7 +3,6 @@
 
 /// A kind that is a guardrail or a grant.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct RankedKind {
     /// Its rank.
     pub rank: Rank,

@@ -4,7 +4,6 @@ use super::vocabulary;
 
 vocabulary! {
     /// Reason of the condition `MistypedKeys` of a binding.
-    #[non_exhaustive]
     Hint {
         /// The namespace has a key that nothing reads, and its class reads a similar one.
         KeyNotRead,

@@ -60,7 +60,6 @@ pub struct Caches<'a> {
 
 /// What the leader knows besides its caches.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Leader {
     /// The namespaces that wait to lose the objects of the class.
     pub removals: Option<Waits>,
@@ -70,8 +69,6 @@ pub struct Leader {
     pub label_refused: Option<String>,
     /// The stored revisions of the class, if the pass [needs them](ClassPass::needs_checkpoint).
     pub history: RolloutHistory,
-    /// What the latest revision stores about its rollout. Only for programs that do not set `history`.
-    pub checkpoint: Option<Checkpoint>,
     /// What is wrong with the [awaited](ClassPass::awaited) objects.
     pub unhealthy: Vec<Unhealthy>,
     /// Why the bindings of these namespaces cannot be written (class.md C130).
@@ -80,14 +77,11 @@ pub struct Leader {
 
 /// What to write, in this order.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ClassOutcome {
     /// The revisions to store.
     pub revisions: KeptRevisions,
     /// The status, if it has changed.
-    pub full_status: Option<FullClassStatus>,
-    /// The same without the record of the rollout.
-    pub status: Option<ClassStatus>,
+    pub status: Option<FullClassStatus>,
     /// When the pause of the rollout ends.
     pub holds_until: Option<Timestamp>,
     /// Whether namespaces wait for the class label. No event tells the class if one of them stops matching.
@@ -96,7 +90,6 @@ pub struct ClassOutcome {
 
 /// The revisions of a class that must be stored (class.md C71).
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct KeptRevisions {
     /// The class as it is, unless it is not accepted or its rollout is suspended.
     pub last: Option<Revision>,
@@ -139,8 +132,6 @@ pub struct ClassPass<'a> {
     usage: ClassUsage,
     /// The status that the class has.
     stored: Option<FullClassStatus>,
-    /// Only for programs that call `set_unhealthy`.
-    unhealthy: Vec<Unhealthy>,
 }
 
 impl<'a> ClassPass<'a> {
@@ -153,7 +144,7 @@ impl<'a> ClassPass<'a> {
         let latest = caches.catalog.composed(class, &caches.settings.guarded);
         let usage = ClassUsage::of(caches, class, &latest, bindings);
         let stored = FullClassStatus::of(class);
-        Self { caches, class, name: class.name_any(), latest, usage, stored, unhealthy: Vec::new() }
+        Self { caches, class, name: class.name_any(), latest, usage, stored }
     }
 
     /// The class with those that it includes. [`Self::outcome`] needs the kinds of its items.
@@ -193,17 +184,11 @@ impl<'a> ClassPass<'a> {
         if is_due { &self.usage.awaited } else { &[] }
     }
 
-    /// Records what is wrong with the [awaited](Self::awaited) objects.
-    #[deprecated(since = "0.5.0", note = "set `Leader::unhealthy`")]
-    pub fn set_unhealthy(&mut self, unhealthy: Vec<Unhealthy>) {
-        self.unhealthy = unhealthy;
-    }
-
     /// Whether the health of the canaries counts after this outcome, or can end a halt. No event tells the class if
     /// that changes.
     pub fn awaits_health(&self, outcome: &ClassOutcome) -> bool {
         self.latest.waiting_for_health().is_some()
-            && outcome.full_status.as_ref().or(self.stored.as_ref()).is_some_and(|status| {
+            && outcome.status.as_ref().or(self.stored.as_ref()).is_some_and(|status| {
                 status.halted_by.is_some() || self.class_in_canary_step(&RolloutState::of(status)).is_some()
             })
     }
@@ -278,13 +263,13 @@ impl<'a> ClassPass<'a> {
         // The counts of an earlier release can be equal and still lack `total` or `bound`.
         let is_stored = before.as_ref() == Some(&status)
             && class.data["status"]["namespaces"] == serde_json::json!(status.namespaces);
-        let full_status = if self.is_used_only_by_other_instances() {
+        let changed_status = if self.is_used_only_by_other_instances() {
             self.with_own_condition(&status)
         } else {
             let must_write = !is_stored && (is_frozen || !self.is_step_of_other_instance(leader));
             must_write.then_some(status)
         };
-        ClassOutcome { revisions, status: full_status.as_deref().cloned(), full_status, holds_until, awaits_labels }
+        ClassOutcome { revisions, status: changed_status, holds_until, awaits_labels }
     }
 
     /// The revisions to store after the rollout has gone from `stored` to `standing`.
@@ -377,8 +362,7 @@ impl<'a> ClassPass<'a> {
         }
 
         // After a restore without bindings, only the same spec shows that this is the same class.
-        let checkpoint = leader.history.checkpoint(latest.revision).or(leader.checkpoint.as_ref());
-        let Some(checkpoint) = checkpoint else { return standing };
+        let Some(checkpoint) = leader.history.checkpoint(latest.revision) else { return standing };
         let state = RolloutState::restored(checkpoint, name, rollout, latest.revision, &usage.namespaces);
         Standing::at_checkpoint(state, checkpoint)
     }
@@ -387,7 +371,7 @@ impl<'a> ClassPass<'a> {
     fn unhealthy(&self, state: &RolloutState, leader: &Leader) -> Option<Vec<Unhealthy>> {
         let class = self.class_in_canary_step(state)?;
         let behind = self.canaries().filter_map(|canary| canaries::unless_applied(canary, class, self.latest.revision));
-        let mut faults: Vec<_> = behind.chain(leader.unhealthy.iter().chain(&self.unhealthy).cloned()).collect();
+        let mut faults: Vec<_> = behind.chain(leader.unhealthy.iter().cloned()).collect();
         faults.sort_by(|a, b| (a.timeout, &a.cause).cmp(&(b.timeout, &b.cause)));
         Some(faults)
     }

@@ -1,18 +1,14 @@
 //! The modules of a crate must not have circular imports, at any level.
 //!
 //! Only siblings are compared. An import in a submodule counts for each module above it, and a module may use its parent.
-//! A module `compatibility` does not count: it offers moved names at their released paths, and the product does not use it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
-    path::{Path, PathBuf},
+    path::Path,
 };
 
 const CRATES: [&str; 8] = ["certs", "cli", "controller", "manifests", "shared", "testkit", "webhook", "writeback"];
-
-/// The modules of `nsclass_shared` that only its module `compatibility` offers.
-const EARLIER_PATHS: [&str; 3] = ["class_pass", "plan", "wanted"];
 
 /// The source of each module, by its path below the crate root.
 type Sources = BTreeMap<Vec<String>, String>;
@@ -32,34 +28,6 @@ fn there_are_no_circular_imports() {
 }
 
 #[test]
-fn our_own_code_uses_no_path_of_an_earlier_release() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let mut found = Vec::new();
-    for name in CRATES.into_iter().chain(["demo", "tests", "xtask"]) {
-        for file in rust_files(&root.join(name)) {
-            let code = fs::read_to_string(&file).unwrap();
-            let prefix = if file.starts_with(root.join("shared/src")) { "crate::" } else { "nsclass_shared::" };
-            let starts = code.match_indices(prefix).map(|(at, _)| &code[at + prefix.len()..]);
-            let mut used = starts.flat_map(|mut rest| paths(&mut rest, Vec::new()));
-            // `Pass` has no other path, and only its tests use it.
-            if used.any(|path| EARLIER_PATHS.contains(&&*path[0]) && !path.contains(&"Pass".to_owned())) {
-                found.push(file);
-            }
-        }
-    }
-    assert!(found.is_empty(), "these files use one of {EARLIER_PATHS:?}: {found:#?}");
-}
-
-/// The files below a directory, without the modules `compatibility`.
-fn rust_files(directory: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
-    let entries =
-        entries.filter(|path| path.file_stem().is_some_and(|name| name != "compatibility" && name != "target"));
-    let files = entries.flat_map(|path| if path.is_dir() { rust_files(&path) } else { vec![path] });
-    files.filter(|path| path.extension().is_some_and(|end| end == "rs")).collect()
-}
-
-#[test]
 fn a_circle_below_the_top_level_is_found() {
     let sources = [
         ("a::b", "use super::{c::{X, Y}, Parent};"),
@@ -76,10 +44,7 @@ fn read(directory: &Path, parent: &[String], sources: &mut Sources) {
     for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_stem().unwrap().to_str().unwrap();
-        if name.ends_with("tests")
-            || ["laws", "enumeration", "testing", "lib", "main", "bin"].contains(&name)
-            || name == "compatibility"
-        {
+        if name.ends_with("tests") || ["laws", "enumeration", "testing", "lib", "main", "bin"].contains(&name) {
             continue;
         }
         let module = [parent, &[name.to_owned()]].concat();

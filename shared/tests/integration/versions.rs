@@ -1,22 +1,43 @@
 //! Bindings of other versions of the operator (faults.md, fault 20).
-#![allow(deprecated, reason = "it drives a pass as programs of earlier releases do")]
 
-use std::collections::BTreeMap;
+use std::{
+    collections::BTreeMap,
+    pin::pin,
+    task::{Context, Waker},
+};
 
 use jiff::Timestamp;
 use nsclass_shared::{
     api::NamespaceClassBinding,
     config::NamespaceFinalizer,
-    plan::Pass,
-    reconcile::namespace::{ClassState, Coverage, NamespaceFacts, NamespaceState, Observed, Outcome, Step},
+    reconcile::namespace::{
+        ClassState, Cluster, Confirmation, Coverage, NamespaceFacts, NamespaceState, Observed, Outcome, Situation,
+        Step, reconcile,
+    },
     scope::Verdict,
 };
 use serde_json::{Value, json};
 
-/// A pass for the namespace `pay`, whose class does not exist, so that it writes only the binding.
+/// The bindings that a reconcile has written.
+#[derive(Default)]
+struct WrittenBindings(Vec<Value>);
+
+impl Cluster for WrittenBindings {
+    async fn send(&mut self, step: &Step) -> Outcome {
+        let Step::WriteBinding(binding) = step else { panic!("only the binding may be written: {step:?}") };
+        self.0.push(json!(binding));
+        Outcome::BindingWritten(binding.clone())
+    }
+
+    async fn confirm(&mut self, _: Option<&NamespaceClassBinding>) -> Confirmation {
+        Confirmation::Confirmed
+    }
+}
+
+/// Reconciles the namespace `pay`, whose class does not exist, so that only the binding is written.
 fn written(binding: Value) -> Value {
     let binding: NamespaceClassBinding = serde_json::from_value(binding).unwrap();
-    let mut pass = Pass::begin(Observed {
+    let situation = Situation::from(Observed {
         now: Timestamp::UNIX_EPOCH,
         name: "pay".into(),
         instance: "default".into(),
@@ -42,13 +63,14 @@ fn written(binding: Value) -> Value {
         coverage: Coverage::default(),
         unpaced: false,
         protected: Vec::new(),
-        refused: BTreeMap::new(),
     });
-    let Some(Step::WriteBinding(binding)) = pass.next_step() else { return Value::Null };
-    let written = json!(binding);
-    pass.record(Outcome::BindingWritten(binding));
-    assert_eq!(pass.next_step(), None);
-    written
+
+    let mut bindings = WrittenBindings::default();
+    let has_ended = pin!(reconcile(&mut bindings, &situation)).poll(&mut Context::from_waker(Waker::noop())).is_ready();
+
+    assert!(has_ended);
+    assert_eq!(bindings.0.len(), 1);
+    bindings.0.remove(0)
 }
 
 #[test]

@@ -232,7 +232,7 @@ impl Operator {
             FinalizerChange::Release => self.classes.change(name, |it| it.finalizers_mut().clear()),
             FinalizerChange::Keep => {}
         }
-        if let Some(status) = outcome.full_status {
+        if let Some(status) = outcome.status {
             self.classes.change(name, |class| class.data["status"] = json!(status));
         }
     }

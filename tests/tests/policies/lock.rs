@@ -2,8 +2,9 @@
 //! them.
 
 use anyhow::{Result, ensure};
-use nsclass_shared::{class::rank::Rank, names::DRIFT_ANNOTATION, text::url_segment};
+use nsclass_shared::{class::rank::Rank, names::DRIFT_ANNOTATION};
 use nsclass_testkit::eventually;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 
 use crate::policies::{
@@ -96,7 +97,9 @@ async fn a08_c16_the_lock_holds_for_unusual_names() -> Result<()> {
     for name in ["Site Admins", "büro?#", "a\nb"] {
         let role = marked(&stage, "Role", &room, name, &json!({ "apiVersion": RBAC }));
         Ask::post(&roles, role).done(&stage.admin).await?;
-        Ask::delete(format!("{roles}/{}", url_segment(name))).denied(&tenant.client, POLICY, &[]).await?;
+        Ask::delete(format!("{roles}/{}", utf8_percent_encode(name, NON_ALPHANUMERIC)))
+            .denied(&tenant.client, POLICY, &[])
+            .await?;
     }
     Ok(())
 }

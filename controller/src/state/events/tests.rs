@@ -14,7 +14,6 @@ fn rest() -> Report {
     Report {
         failures: vec![],
         notes: vec![],
-        refused: [].into(),
         requeue: Requeue::Rest,
         lost: false,
         created: vec![],

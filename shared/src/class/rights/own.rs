@@ -255,7 +255,6 @@ impl Grant {
 
 /// The rules that write-back needs beside or in place of [`Grant::ControllerWriteback`] (folders.md F68).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum WritebackGrant {
     /// A writer with its own Deployment, in the whole cluster.
     Cluster,

@@ -22,7 +22,6 @@ const DELETE_POD: &str =
 
 /// An object of a canary that the rollout waits for.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Awaited {
     /// The canary.
     pub namespace: String,

@@ -47,17 +47,6 @@ pub struct Selection {
     pub refused: Option<String>,
 }
 
-/// [`updated_status`] without a remark.
-#[deprecated(since = "0.5.0", note = "use `updated_status`")]
-pub fn class_status(
-    before: Option<&ClassStatus>,
-    class: &ClassNow<'_>,
-    namespaces: &[NamespaceSummary],
-    now: Timestamp,
-) -> ClassStatus {
-    updated_status(before, class, namespaces, None, now)
-}
-
 /// Updates the status of a class. `namespaces` are those that request it. The condition `RolledOut` gets the `remark`:
 /// the cause of a halt, or a note about the canaries.
 pub fn updated_status(

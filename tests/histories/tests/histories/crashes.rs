@@ -236,29 +236,6 @@ fn c36_a_pass_with_outdated_input_ends_and_is_retried_with_backoff() {
     assert_eq!(pass.report().requeue, Requeue::Backoff);
 }
 
-/// The state machine of earlier releases gives the same steps, and names the same moment for the confirmation.
-#[test]
-#[allow(deprecated, reason = "it tests the old name")]
-fn the_released_pass_has_the_steps_of_a_reconcile() {
-    for (name, events) in scenarios() {
-        let mut world = World::default();
-        for event in &events {
-            world.settle();
-            world.apply(event);
-        }
-        let (expected, mut steps) = (world.clone().steps_of_one_pass_here(), Vec::new());
-        let mut pass = nsclass_shared::plan::Pass::begin(world.observe());
-        while let Some(step) = pass.next_step() {
-            assert!(pass.takes_away(&step) || !matches!(step, Step::Delete { .. }), "{name}: {step:?}");
-            assert!(!pass.takes_away(&step) || !matches!(step, Step::Apply { .. }), "{name}: {step:?}");
-            pass.record(world.execute(&step));
-            steps.push(step);
-        }
-        assert_eq!(steps, expected, "{name}");
-        assert_eq!(pass.has_deleted(), steps.iter().any(|step| matches!(step, Step::Delete { .. })), "{name}");
-    }
-}
-
 /// Histories. The process dies while it handles the last event.
 fn scenarios() -> Vec<(&'static str, Vec<Event>)> {
     let everything = || (0..6).collect();

@@ -351,7 +351,6 @@ impl World {
             coverage: Coverage::default(),
             unpaced: false,
             protected: Vec::new(),
-            refused: BTreeMap::new(),
         }
     }
 

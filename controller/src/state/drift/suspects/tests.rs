@@ -41,7 +41,6 @@ fn report(cleared: &[&str], repaired: &[&str], failed: &[&str]) -> Report {
     Report {
         failures: failed.iter().map(|name| Failure::of(&object(name), Reason::Forbidden, "no".into())).collect(),
         notes: vec![],
-        refused: BTreeMap::new(),
         requeue: Requeue::Rest,
         lost: false,
         created: vec![],

@@ -65,9 +65,6 @@ pub struct Observed {
     pub protected: Vec<Desired>,
     /// Objects that were found by our labels, if the inventory can be incomplete (class.md C45).
     pub search: Option<Search>,
-    /// Not used. Every refusal is retried.
-    #[allow(deprecated, reason = "for programs of earlier releases")]
-    pub refused: BTreeMap<ObjectIdentity, Refused>,
 }
 
 /// An object to compare with the live one.
@@ -294,18 +291,6 @@ pub struct Coverage {
     pub partial: bool,
     /// Kinds whose API server is unreachable.
     pub unreachable: BTreeSet<GroupKind>,
-}
-
-/// A refusal of a manifest. It is not used any more, because every refusal is retried.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated(since = "0.4.0", note = "every refusal is retried; use `Report::failures`")]
-pub struct Refused {
-    /// The hash of the refused manifest.
-    pub hash: String,
-    /// The reason.
-    pub reason: Reason,
-    /// The message of the API server.
-    pub message: String,
 }
 
 #[cfg(test)]

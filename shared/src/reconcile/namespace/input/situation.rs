@@ -25,7 +25,6 @@ use switch::Switch;
 
 /// The observed state of a namespace, and what follows for its recorded objects from the rest of the cluster.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Situation {
     /// The namespace, its binding and its class.
     pub observed: Observed,
@@ -34,8 +33,6 @@ pub struct Situation {
     pub spared: BTreeSet<ObjectIdentity>,
     /// The same for fields.
     pub spared_fields: BTreeSet<FieldId>,
-    /// Not used. Every role binding that gets another role is created again.
-    pub regranted: BTreeSet<ObjectIdentity>,
     /// Objects with our marks that were not in the inventory when a watch saw them.
     pub unrecorded: Vec<ObjectRef>,
     /// Whether its first grants wait for its guardrails (class.md C79).
@@ -55,7 +52,6 @@ impl From<Observed> for Situation {
             observed,
             spared: BTreeSet::new(),
             spared_fields: BTreeSet::new(),
-            regranted: BTreeSet::new(),
             unrecorded: Vec::new(),
             guardrails_first: false,
             exceptions: Exceptions::default(),

@@ -8,7 +8,7 @@
 //! new feature of classes is an input here, and an event of the histories in `tests/histories`.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     sync::Arc,
 };
 
@@ -208,7 +208,6 @@ impl<'a> Wanted<'a> {
         Situation {
             spared: leftovers.spared,
             spared_fields: leftovers.spared_fields,
-            regranted: BTreeSet::new(),
             unrecorded: Vec::new(),
             guardrails_first: exceptions.is_claimed || settings.config.controller.guardrails_first,
             items: Items {
@@ -291,7 +290,6 @@ impl<'a> Wanted<'a> {
                 || losing_class.is_some_and(|class| allows_removals(class.annotations(), now)),
             protected: last_applied,
             search: None,
-            refused: BTreeMap::new(),
         }
     }
 

@@ -47,7 +47,6 @@ pub trait Cluster {
 
 /// Why a pass sends a step (class.md C135).
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct Cause<'a> {
     /// The class that the pass applies, or else the class that the namespace had last.
     pub class: Option<&'a str>,
@@ -61,7 +60,6 @@ pub struct Cause<'a> {
 
 /// What a step is meant to achieve.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Purpose<'a> {
     /// To follow a change of the class or of the namespace.
     #[default]
@@ -89,7 +87,6 @@ impl<'a> Cause<'a> {
 
 /// The result of [`Cluster::try_role_binding`] or [`Cluster::try_creation`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Trial {
     /// The object could be created once its name is free.
     Passed,

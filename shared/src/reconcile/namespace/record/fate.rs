@@ -2,7 +2,6 @@
 
 /// What a pass does with something that the binding records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Fate {
     /// It stays, and so does its record.
     #[default]

@@ -52,7 +52,6 @@ impl Progress {
             report: Report {
                 failures: Vec::new(),
                 notes: Vec::new(),
-                refused: BTreeMap::new(),
                 lost: false,
                 requeue: Requeue::Rest,
                 created: Vec::new(),

@@ -1,7 +1,6 @@
 //! The report of a pass: the condition `Ready`, and when to reconcile again.
-#![allow(deprecated, reason = "`Report` keeps a field of earlier releases")]
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
@@ -92,8 +91,6 @@ pub struct Report {
     pub failures: Vec<Failure>,
     /// Information for users that needs no action, such as entries that were removed from the inventory.
     pub notes: Vec<String>,
-    /// Always empty. Every refusal is retried.
-    pub refused: BTreeMap<ObjectIdentity, crate::reconcile::namespace::input::observed::Refused>,
     /// Whether objects of ours existed without a binding. There can be more, so the controller searches for them before
     /// the next pass (class.md C45).
     pub lost: bool,
