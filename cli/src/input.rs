@@ -14,10 +14,7 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 use nsclass_manifests::kinds::KindTable;
-use nsclass_shared::{
-    config::{Config, Settings},
-    deprecated::config_warnings,
-};
+use nsclass_shared::config::{Config, Settings};
 
 use crate::output::{print_warning, progress};
 pub(crate) use documents::{Document, drop_empty_fields, parse};
@@ -69,13 +66,9 @@ fn decode_utf16(bytes: &[u8], code_unit: fn([u8; 2]) -> u16) -> Option<String> {
     char::decode_utf16(pairs.iter().copied().map(code_unit)).collect::<Result<_, _>>().ok()
 }
 
-/// Reads a configuration file of the operator, and warns about its deprecated keys.
+/// Reads a configuration file of the operator.
 pub(crate) fn settings(path: &Path) -> Result<Settings> {
-    let text = text(path)?;
-    for warning in config_warnings(&text) {
-        print_warning(&format!("{}: {warning}", shown(path)));
-    }
-    Config::parse(&text).and_then(Config::settings).with_context(|| shown(path))
+    Config::parse(&text(path)?).and_then(Config::settings).with_context(|| shown(path))
 }
 
 /// The built-in kinds, and those in a file with the output of `kubectl api-resources`.

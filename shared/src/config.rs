@@ -22,7 +22,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     class::{guarded::GuardedKeys, policy::Policy, rights::own::OwnObjects},
-    deprecated::{config::Translated, config_warnings},
     licence::PublicKey,
     scope::ScopeRule,
     validity,
@@ -123,8 +122,7 @@ impl Config {
         }
     }
 
-    /// Parses the text of a file. An empty file means all defaults. Deprecated keys are translated; see
-    /// [`config_warnings`].
+    /// Parses the text of a file. An empty file means all defaults.
     ///
     /// # Errors
     /// The first syntax error, with its position.
@@ -133,12 +131,7 @@ impl Config {
         if nothing {
             return Ok(Self::default());
         }
-        let parsed = if config_warnings(text).is_empty() {
-            serde_saphyr::from_str(text)
-        } else {
-            serde_saphyr::from_str(text).map(|Translated(config)| config)
-        };
-        parsed.map_err(|error| {
+        serde_saphyr::from_str(text).map_err(|error| {
             // The first line has the error and its position. The other lines are an excerpt of the file.
             let text = error.to_string();
             ConfigError::Syntax(

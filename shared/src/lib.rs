@@ -8,7 +8,7 @@
 //!
 //! | to | read |
 //! | --- | --- |
-//! | read and write our kinds and settings | [`api`], [`config`], [`names`], [`deprecated`] |
+//! | read and write our kinds and settings | [`api`], [`config`], [`names`] |
 //! | parse, validate and render a class | [`class`] |
 //! | find out whether a namespace is managed | [`scope`], [`licence`] |
 //! | find out what it gets or loses, and reconcile it or its class | [`reconcile`] |
@@ -65,7 +65,6 @@ pub mod catalog;
 pub mod claims;
 pub mod class;
 pub mod config;
-pub mod deprecated;
 pub mod identity;
 pub mod json;
 pub mod kinds;

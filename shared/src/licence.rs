@@ -9,7 +9,7 @@ mod gate;
 mod key;
 mod state;
 
-pub use document::{Licence, LicenceError, sign, sign_with_limit, verify};
+pub use document::{Licence, LicenceError, sign, verify};
 pub use gate::GateMode;
 pub use key::{KeyError, PublicKey, SigningKey};
 pub use state::{Document, State, documents, next_change, state};

@@ -34,3 +34,7 @@ pub const VALIDATED: &str = "Validated";
 pub const REPOSITORY_VALID: &str = "RepositoryValid";
 /// Of write-back: whether the watches run.
 pub const STREAMING: &str = "Streaming";
+
+/// Types that a stored class or binding can have, and that nothing updates. They are removed, because they would keep
+/// their last state forever.
+pub(crate) const RETIRED: [&str; 2] = ["GuardEngaged", "Drifted"];

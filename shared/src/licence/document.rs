@@ -4,8 +4,6 @@
 //! of everything before its dot; the last two are in URL-safe base64 without padding. Nothing of the content is read
 //! before the signature is verified.
 
-use std::num::NonZeroU32;
-
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -86,23 +84,7 @@ impl Licence {
 /// # Errors
 /// The holder or the times are invalid.
 pub fn sign(licence: Licence, key: &SigningKey) -> Result<String, LicenceError> {
-    sign_with_limit(licence, None, key)
-}
-
-/// Issues a licence with a limit of namespaces, which only operators of release 0.1.0 (commit 7856488) enforce.
-/// [`verify`] ignores the limit.
-///
-/// # Errors
-/// As [`sign`].
-pub fn sign_with_limit(
-    licence: Licence,
-    namespaces: Option<NonZeroU32>,
-    key: &SigningKey,
-) -> Result<String, LicenceError> {
     let mut content = json!(licence.check()?);
-    if let Some(limit) = namespaces {
-        content["namespaces"] = limit.get().into();
-    }
     content["version"] = VERSION.into();
     Ok(sign_content(&content, key))
 }
@@ -165,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_fields_are_ignored_such_as_the_number_of_namespaces_in_older_licences() {
+    fn unknown_fields_are_ignored_such_as_the_number_of_namespaces_in_a_stored_licence() {
         let key = SigningKey::generate().unwrap();
         let mut content = json!(licence());
         content["version"] = json!(1);

@@ -9,7 +9,7 @@ use axum::{
     response::IntoResponse,
     routing::get,
 };
-use prometheus::{Registry, TextEncoder, proto::MetricFamily};
+use prometheus::{Registry, TextEncoder};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
@@ -74,22 +74,8 @@ async fn readyz(State(admin): State<Admin>, RawQuery(query): RawQuery) -> impl I
     (if ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, lines.join("\n"))
 }
 
-/// Adds a copy of each renamed metric under its earlier name.
-fn with_aliases(mut metrics: Vec<MetricFamily>) -> Vec<MetricFamily> {
-    let alias = |metric: &MetricFamily| {
-        let (name, help) = crate::deprecated::metric_alias(metric.name())?;
-        let mut copy = metric.clone();
-        copy.set_name(name);
-        copy.set_help(help);
-        Some(copy)
-    };
-    let aliases: Vec<_> = metrics.iter().filter_map(alias).collect();
-    metrics.extend(aliases);
-    metrics
-}
-
 async fn metrics(State(admin): State<Admin>) -> impl IntoResponse {
-    match TextEncoder::new().encode_to_string(&with_aliases(admin.registry.gather())) {
+    match TextEncoder::new().encode_to_string(&admin.registry.gather()) {
         Ok(text) => ([(header::CONTENT_TYPE, prometheus::TEXT_FORMAT)], text).into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
     }

@@ -6,10 +6,7 @@ use clap::{Args, ValueEnum};
 use thiserror::Error;
 
 use super::LogFormat;
-use crate::{
-    config::{Config, ConfigError, Settings},
-    deprecated::config_warnings,
-};
+use crate::config::{Config, ConfigError, Settings};
 
 /// Flags of every process.
 #[derive(Args, Debug, Clone)]
@@ -37,17 +34,6 @@ pub struct CommonArgs {
     /// Prints the complete configuration as YAML, including defaults, and exits.
     #[arg(long)]
     pub print_config: bool,
-}
-
-impl CommonArgs {
-    /// Logs a warning for each deprecated setting in the configuration file.
-    pub(super) fn log_deprecations(&self) {
-        // `ConfigSource::load` reports a file that cannot be read.
-        let text = self.config.as_ref().and_then(|path| std::fs::read_to_string(path).ok());
-        for warning in config_warnings(&text.unwrap_or_default()) {
-            tracing::warn!("configuration: {warning}");
-        }
-    }
 }
 
 /// Format of log lines.

@@ -53,7 +53,6 @@ where
     let settings = source.check(source.load()?)?;
     let common = source.common();
     init_logs(common.log_format.into(), &common.log).with_context(|| format!("--log {:?}", common.log))?;
-    common.log_deprecations();
     if common.print_config {
         #[allow(clippy::print_stdout, reason = "the user requested it")]
         {

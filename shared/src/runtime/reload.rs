@@ -78,7 +78,6 @@ pub async fn follow_config(
                 if let Some(settings) = settings {
                     in_force = settings.config.clone();
                     take(settings);
-                    source.common().log_deprecations();
                     metrics.reloads.with_label_values(&["taken"]).inc();
                     tracing::info!("applied the changed configuration");
                 }

@@ -55,11 +55,7 @@ pub async fn objects(client: &Client) -> Result<Vec<DynamicObject>> {
     for (group, version, kind) in KINDS {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
         let api: Api<DynamicObject> = Api::all_with(client.clone(), &resource);
-        let listed = match api.list(&ListParams::default().labels("!kubernetes.io/bootstrapping")).await {
-            // Not every release has every kind.
-            Err(kube::Error::Api(status)) if status.code == 404 => continue,
-            listed => listed?,
-        };
+        let listed = api.list(&ListParams::default().labels("!kubernetes.io/bootstrapping")).await?;
         for mut object in listed {
             let has_our_fields = object.data["imagePullSecrets"].is_array();
             if (has_our_fields || !is_built_in(&object.name_any()))

@@ -1,10 +1,8 @@
 //! Lists the names that users of a version can rely on, each as `KIND NAME`.
-//!
-//! Only files and programs are read, so the same code works for every version.
 
 use std::{collections::BTreeSet, path::Path};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
 use super::{entries, read, run};
@@ -15,37 +13,6 @@ pub const PROGRAMS: [&str; 3] = ["nsclass", "nsclass-controller", "nsclass-webho
 /// Every release has names of each of these kinds.
 pub const KINDS: [&str; 11] =
     ["alert", "command", "config", "env", "field", "flag", "key", "metric", "reason", "route", "value"];
-
-/// A line of `tests/releases/names.txt`.
-#[derive(Debug)]
-pub struct Recorded<'a> {
-    /// The first release that had the name.
-    pub since: &'a str,
-    /// `KIND NAME`.
-    pub name: &'a str,
-}
-
-/// Parses the text of `names.txt`.
-///
-/// # Errors
-/// When a line has only one word.
-pub fn parse(text: &str) -> Result<Vec<Recorded<'_>>> {
-    let recorded = |line| str::split_once(line, ' ').map(|(since, name)| Recorded { since, name });
-    text.lines().map(|line| recorded(line).with_context(|| format!("{line:?} is not RELEASE KIND NAME"))).collect()
-}
-
-/// The text of `names.txt`, followed by those `names` of a release that it lacks.
-///
-/// # Errors
-/// As [`parse`], and when `names` lacks a whole kind: then [`list`] no longer understands the source.
-pub fn with_release(text: &str, release: &str, names: &BTreeSet<String>) -> Result<String> {
-    for kind in KINDS {
-        ensure!(names.iter().any(|name| name.starts_with(kind)), "{release} lists no {kind}");
-    }
-    let known: BTreeSet<&str> = parse(text)?.iter().map(|recorded| recorded.name).collect();
-    let new = names.iter().filter(|name| !known.contains(name.as_str()));
-    Ok(new.fold(text.to_owned(), |text, name| text + release + " " + name + "\n"))
-}
 
 /// The names of a source tree and of the programs that were built from it, except for the keys of the configuration.
 ///
@@ -67,10 +34,9 @@ pub fn list(source: &Path, programs: &Path) -> Result<BTreeSet<String>> {
     }
     let alerts = read(&source.join("deploy/chart/files/alerts.yaml"))?;
     names.extend(between(&alerts, "- alert: ", "\n").map(|name| format!("alert {name}")));
-    // Not every version has every crate.
     let crates =
         ["controller", "manifests", "shared", "webhook", "writeback"].map(|name| source.join(name).join("src"));
-    for dir in crates.iter().filter(|dir| dir.is_dir()) {
+    for dir in &crates {
         code(dir, &mut names)?;
     }
     Ok(names)
@@ -152,21 +118,4 @@ fn code(dir: &Path, names: &mut BTreeSet<String>) -> Result<()> {
 
 fn between<'a>(text: &'a str, start: &'a str, end: &'a str) -> impl Iterator<Item = &'a str> {
     text.split(start).skip(1).filter_map(move |rest| Some(rest.split_once(end)?.0))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_release_adds_only_its_new_names_and_must_have_every_kind() -> Result<()> {
-        let mut names = BTreeSet::from(KINDS.map(|kind| format!("{kind} old")));
-        let first = with_release("", "1.0", &names)?;
-        names.insert("flag new".to_owned());
-        names.remove("flag old");
-        assert_eq!(with_release(&first, "1.1", &names)?, first.clone() + "1.1 flag new\n");
-        names.remove("route old");
-        assert!(with_release(&first, "1.1", &names).is_err_and(|error| error.to_string() == "1.1 lists no route"));
-        Ok(())
-    }
 }

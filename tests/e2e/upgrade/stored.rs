@@ -11,7 +11,6 @@ use kube::{
 };
 use nsclass_shared::{
     api::conditions::MISTYPED_KEYS,
-    deprecated::config_warnings,
     names::{AGREED_STATE_LABEL, RESTORED_ANNOTATION},
 };
 use nsclass_testkit::{
@@ -28,12 +27,14 @@ use serde_json::{Value, json};
 use super::restore::{restore, times_in};
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 39] = [
+const KEPT: [&str; 41] = [
     "/metadata/uid",
     "/metadata/annotations/nsclass.io~1became-latest",
+    "/metadata/annotations/nsclass.io~1drift",
     "/metadata/annotations/nsclass.io~1expired",
     "/metadata/annotations/nsclass.io~1expires-at",
     "/metadata/annotations/nsclass.io~1first-number",
+    "/metadata/annotations/nsclass.io~1immutable",
     "/metadata/annotations/nsclass.io~1kept",
     "/metadata/annotations/nsclass.io~1restored",
     "/metadata/annotations/nsclass.io~1selected",
@@ -103,11 +104,7 @@ async fn upgrade(release: &Path) -> Result<Vec<Value>> {
 
     let clones = ScratchDir::new("nsclass-clones-")?;
     let config = read(&release.join("config.yaml"))?.replace(CLONES, &clones.path().to_string_lossy());
-    let warnings = config_warnings(&config);
     let operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
-    for warning in warnings {
-        ensure!(operator.log()?.contains(warning), "the log lacks the warning {warning}");
-    }
     ensure_working(&cp, &operator, &origin).await?;
     ensure!(origin.files()? == files, "the folder has changed: {:?}", origin.files()?);
     // The status of a class follows its bindings a few seconds later.
@@ -152,7 +149,7 @@ async fn ensure_undone_only_once(cp: &ControlPlane, stored: &BTreeMap<String, Va
 fn ensure_as_ready(before: &BTreeMap<String, Value>, after: &BTreeMap<String, Value>) -> Result<()> {
     for (name, old) in before.iter().filter(|(_, old)| old["metadata"]["deletionTimestamp"].is_null()) {
         let new = after.get(name).with_context(|| format!("{name} was deleted"))?;
-        // Earlier releases report a class as ready in the middle of a rollout.
+        // Some exports have a class that is ready in the middle of a rollout.
         let unknown = json!("Unknown");
         let is_rolling = old["status"]["rollout"].is_object() && old["status"]["haltedBy"].is_null();
         let ready = condition(old, "Ready").map(|was| if is_rolling && was == "True" { &unknown } else { was });
@@ -191,7 +188,7 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
         })
         .await?;
     }
-    // Earlier releases have no agreed state, so a change before the first comparison would be a conflict.
+    // Some exports have no agreed state, so a change before the first comparison would be a conflict.
     eventually("the agreed state is stored", async || {
         let stored =
             Api::<ControllerRevision>::all(cp.admin()).list(&ListParams::default().labels(AGREED_STATE_LABEL)).await?;
@@ -208,7 +205,7 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
         })
         .await?;
     }
-    eventually("the status and the metrics have the old and the new names", async || {
+    eventually("the status and the metrics are current", async || {
         let all = snapshot(cp).await?;
         let counts = &all["NamespaceClass /staged"]["status"]["namespaces"];
         ensure!(*counts == json!({ "total": 2, "bound": 2, "ready": 2, "failing": 0 }), "{counts}");
@@ -217,9 +214,7 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
         {
             ensure!(condition(&all[name], retired).is_none(), "{name} still has the condition {retired}");
         }
-        for series in ["nsclass_writeback_commits_total", "nsclass_git_commits_total"] {
-            ensure!(operator.metric(series).await? >= 2.0, "{series}");
-        }
+        ensure!(operator.metric("nsclass_writeback_commits_total").await? >= 2.0, "the commits are not counted");
         ensure!(operator.metric("nsclass_licence_state{state=\"Valid\"}").await? > 0.0, "the licence is not valid");
         Ok(())
     })

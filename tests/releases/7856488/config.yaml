@@ -22,9 +22,7 @@ certificates:
   authoritySeconds: 31536000
   servingSeconds: 2592000
   settleSeconds: 120
-  certificate: nsclass-webhook
-  bundleFile: /etc/nsclass/ca/ca.crt
-git:
+writeback:
   enabled: true
   allowLocal: true
   directory: /CLONES

@@ -1,18 +1,17 @@
-use std::{num::NonZeroU32, path::PathBuf, process::ExitCode};
+use std::{path::PathBuf, process::ExitCode};
 
 use anyhow::{Context, Result};
 use clap::{Args as ClapArgs, ValueEnum};
 use jiff::{SignedDuration, Timestamp};
 use nsclass_shared::{
-    deprecated,
-    licence::{Licence, SigningKey, sign_with_limit},
+    licence::{Licence, SigningKey, sign},
     names::LICENCE_LABEL,
 };
 use serde_json::json;
 
 use crate::{
     input::{text, without_secrets},
-    output::{Output, print_warning},
+    output::Output,
 };
 
 #[derive(Debug, ClapArgs)]
@@ -37,7 +36,7 @@ pub(crate) struct Issue {
     #[arg(long, value_name = "TIME")]
     not_before: Option<Timestamp>,
     /// When it expires
-    #[arg(long, value_name = "TIME", required_unless_present_any = ["days", "seconds"], conflicts_with = "days")]
+    #[arg(long, value_name = "TIME", required_unless_present = "days", conflicts_with = "days")]
     expiry: Option<Timestamp>,
     /// How long it is valid, in days
     #[arg(long, value_name = "N")]
@@ -51,12 +50,6 @@ pub(crate) struct Issue {
     /// The operator's namespace
     #[arg(long, env = "NSCLASS_OPERATOR_NAMESPACE", value_name = "NAME", default_value = "nsclass-system")]
     operator_namespace: String,
-    /// How long it is valid, in seconds; use --expiry instead
-    #[arg(long, value_name = "N", conflicts_with_all = ["days", "expiry"], help_heading = "Deprecated")]
-    seconds: Option<u32>,
-    /// A limit of namespaces, which this version of the operator does not enforce
-    #[arg(long, value_name = "N", help_heading = "Deprecated")]
-    namespaces: Option<NonZeroU32>,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -72,23 +65,15 @@ enum Form {
 }
 
 pub(super) fn run(command: &Issue, out: &mut Output) -> Result<ExitCode> {
-    if command.seconds.is_some() {
-        print_warning(deprecated::ISSUE_SECONDS);
-    }
-    if command.namespaces.is_some() {
-        print_warning(deprecated::ISSUE_NAMESPACES);
-    }
-
     let key = SigningKey::from_pem(&text(&command.key)?).with_context(|| without_secrets(&command.key))?;
     let not_before = command.not_before.unwrap_or_else(now);
     let days = i64::from(command.days.unwrap_or_default());
-    let duration = SignedDuration::from_secs(command.seconds.map_or(days * 86_400, i64::from));
+    let duration = SignedDuration::from_secs(days * 86_400);
     let expiry = match command.expiry {
         Some(expiry) => expiry,
         None => not_before.checked_add(duration).context("--days")?,
     };
-    let licence =
-        sign_with_limit(Licence { holder: command.holder.clone(), not_before, expiry }, command.namespaces, &key)?;
+    let licence = sign(Licence { holder: command.holder.clone(), not_before, expiry }, &key)?;
 
     match command.output {
         Form::Line => out.line(licence)?,

@@ -99,7 +99,7 @@ pub(super) fn status_with(
 
     let mut status = before.cloned().unwrap_or_default();
     status.observed_generation = generation;
-    status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
+    status.conditions.retain(|condition| !conditions::RETIRED.contains(&condition.type_.as_str()));
     let (RolloutState { revision, progress }, _) = &class.rollout;
     status.revision = *revision;
     status.rollout.clone_from(progress);

@@ -1,4 +1,4 @@
-# For releases with claims: a home that may have two namespaces, and three claims. The class also sets fields on objects
+# Claims: a home that may have two namespaces, and three claims. The class also sets fields on objects
 # that are not the operator's.
 apiVersion: v1
 kind: Namespace

@@ -1,4 +1,4 @@
-# For releases with exceptions: the features of classes that the other files lack. scenario.rs then empties the class
+# Exceptions: the features of classes that the other files lack. scenario.rs then empties the class
 # `emptied`, halts a rollout of the class `halted`, lets one claim expire and keeps the other.
 apiVersion: v1
 kind: Secret

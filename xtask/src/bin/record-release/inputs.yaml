@@ -1,4 +1,4 @@
-# For releases with inputs. scenario.rs then gives `sized` a bad value and takes a group from it, which another manager keeps in the
+# Inputs. scenario.rs then gives `sized` a bad value and takes a group from it, which another manager keeps in the
 # object in `tools`. It also promotes a rollout of the class `promoted` past its halt.
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass

@@ -1,4 +1,4 @@
-# For releases in which an item can override `drift` and `immutable`.
+# An item can override `drift` and `immutable`.
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata: { name: seeded }

@@ -10,10 +10,10 @@ use std::{
 
 use anyhow::Result;
 use clap::Parser;
-use nsclass_testkit::released::{RELEASES, names, read};
+use nsclass_testkit::released::{RELEASES, names, read, releases};
 use serde_json::Value;
 
-/// Writes tests/releases/NAME, and adds the new names to tests/releases/names.txt.
+/// Writes tests/releases/NAME, and replaces tests/releases/names.txt and the values of the release before.
 #[derive(Parser)]
 struct Args {
     /// The version or commit of the release.
@@ -31,14 +31,15 @@ async fn main() -> Result<()> {
     let Args { name, source, programs } = Args::parse();
     let mut names = names::list(&source, &programs)?;
     names.extend(config_keys::list(&programs.join("nsclass-controller"))?);
-    let list = Path::new(RELEASES).join("names.txt");
-    let all_names = names::with_release(&read(&list)?, &name, &names)?;
     let values: Value = serde_saphyr::from_str(&read(&source.join("deploy/chart/values.yaml"))?)?;
-    let (config, export) = scenario::play(&source, &programs, &names).await?;
+    let (config, export) = scenario::play(&source, &programs).await?;
 
+    for earlier_values in releases()?.iter().map(|release| release.join("values.json")).filter(|file| file.exists()) {
+        fs::remove_file(earlier_values)?;
+    }
     let dir = Path::new(RELEASES).join(name);
     fs::create_dir_all(&dir)?;
-    fs::write(list, all_names)?;
+    fs::write(Path::new(RELEASES).join("names.txt"), Vec::from_iter(names).join("\n") + "\n")?;
     fs::write(dir.join("values.json"), format!("{values:#}\n"))?;
     fs::write(dir.join("config.yaml"), config)?;
     Ok(fs::write(dir.join("export.json"), export)?)

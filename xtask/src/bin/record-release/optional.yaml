@@ -1,4 +1,4 @@
-# For releases in which an object can have optional parts. One namespace gets both parts, and the other gets neither.
+# An object can have optional parts. One namespace gets both parts, and the other gets neither.
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata: { name: optional }

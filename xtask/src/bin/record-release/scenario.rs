@@ -1,6 +1,6 @@
 //! Runs the controller of a release on a real control plane, and exports what it stored.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{fs, path::Path};
 
 use anyhow::{Context, Result, bail, ensure};
 use jiff::Timestamp;
@@ -32,20 +32,17 @@ const FIRST_FILES: [(&str, &str); 2] = [
     ),
 ];
 
-// A release has a feature if it has this name.
-const CLAIMS: &str = "config claims.enabled";
-const EXCEPTIONS: &str = "field v1alpha1/NamespaceClassBinding status.exceptions";
-const VALUES: &str = "field v1alpha1/NamespaceClass spec.values";
-const INPUTS: &str = "field v1alpha1/NamespaceClass spec.inputs";
-const UNDO_MARKS: &str = "key nsclass.io/restored";
-const TAKEN_BACK: &str = "key nsclass.io/taken-back";
-/// Suspended targets have no name of their own. They came in the same release as this value.
-const SUSPENDED_TARGETS: &str = "flag nsclass plan --fail-on=network";
-const CANARY_EVIDENCE: &str = "field v1alpha1/NamespaceClass status.rolloutRecord.awaitsCanary";
-const ITEM_SETTINGS: &str = "key nsclass.io/immutable";
+const FURTHER_MANIFESTS: [&str; 6] = [
+    include_str!("claims.yaml"),
+    include_str!("exceptions.yaml"),
+    include_str!("values.yaml"),
+    include_str!("inputs.yaml"),
+    include_str!("undo.yaml"),
+    include_str!("optional.yaml"),
+];
 
-/// The texts of `config.yaml` and `export.json`. `names` tells which features the release has.
-pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String>) -> Result<(String, String)> {
+/// The texts of `config.yaml` and `export.json`.
+pub(crate) async fn play(source: &Path, programs: &Path) -> Result<(String, String)> {
     let cp = ControlPlane::start(Options::default()).await?;
     let (dir, origin) = (ScratchDir::new("nsclass-record-")?, Origin::with(&FIRST_FILES)?);
     let [key, file, clones] =
@@ -60,36 +57,18 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
     let (public_key, _) = run(&cli, ["licence", "keygen", "--key", &key])?;
     let mut issue = vec!["licence", "issue", "--key", &key, "--holder=Upgrade test", "--output=secret"];
     issue.extend(["--not-before=2020-01-01T00:00:00Z", "--expiry=2200-01-01T00:00:00Z"]);
-    issue.extend(names.contains("flag nsclass licence issue --namespaces").then_some("--namespaces=50"));
     cp.apply_yaml(&run(&cli, issue)?.0).await?;
 
-    let writeback = if names.contains("config writeback") { "writeback" } else { "git" };
-    let mut config = json!({
+    let managed = json!({ "key": "unmanaged", "operator": "DoesNotExist" });
+    let config = json!({
+        "claims": { "enabled": true },
         "gate": { "mode": "Strict", "publicKeys": [public_key.trim()] },
-        writeback: { "enabled": true, "allowLocal": true, "directory": clones },
+        "policy": { "permit": ["v1/ConfigMap in tools", "v1/ServiceAccount in tools"] },
+        "scope": { "namespaceSelector": { "matchExpressions": [managed] } },
+        "writeback": { "enabled": true, "allowLocal": true, "directory": clones },
     });
-    if names.contains(CLAIMS) {
-        config["claims"] = json!({ "enabled": true });
-        cp.apply_yaml(include_str!("claims.yaml")).await?;
-    }
-    if names.contains(EXCEPTIONS) {
-        cp.apply_yaml(include_str!("exceptions.yaml")).await?;
-    }
-    if names.contains(VALUES) {
-        config["policy"] = json!({ "permit": ["v1/ConfigMap in tools"] });
-        cp.apply_yaml(include_str!("values.yaml")).await?;
-    }
-    if names.contains(INPUTS) {
-        config["policy"] = json!({ "permit": ["v1/ConfigMap in tools", "v1/ServiceAccount in tools"] });
-        cp.apply_yaml(include_str!("inputs.yaml")).await?;
-    }
-    if names.contains(UNDO_MARKS) {
-        let managed = json!({ "key": "unmanaged", "operator": "DoesNotExist" });
-        config["scope"] = json!({ "namespaceSelector": { "matchExpressions": [managed] } });
-        cp.apply_yaml(include_str!("undo.yaml")).await?;
-    }
-    if names.contains(TAKEN_BACK) {
-        cp.apply_yaml(include_str!("optional.yaml")).await?;
+    for manifests in FURTHER_MANIFESTS {
+        cp.apply_yaml(manifests).await?;
     }
     fs::create_dir(&clones)?;
     fs::write(&file, config.to_string())?;
@@ -101,7 +80,7 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
         .spawn()?;
 
     tokio::select! {
-        changed = make_changes(&cp, &cli, names) => changed?,
+        changed = make_changes(&cp, &cli) => changed?,
         status = process.wait() => bail!("the controller has ended ({})", status?),
     }
     let committed = eventually("the ConfigMap is in Git", async || {
@@ -118,50 +97,39 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
 }
 
 /// Changes the objects, so that the running controller stores what it otherwise would not.
-async fn make_changes(cp: &ControlPlane, cli: &Path, names: &BTreeSet<String>) -> Result<()> {
+async fn make_changes(cp: &ControlPlane, cli: &Path) -> Result<()> {
     begin_removal(cp).await?;
-    if names.contains("field v1alpha1/NamespaceClassBinding status.objectsGo.classDeleted") {
-        World::new(cp, "record").classes().delete("retired", &DeleteParams::default()).await?;
-        until(cp, BINDING, "retiring", |status| status["objectsGo"].is_object()).await?;
-    }
-    if names.contains("field v1alpha1/NamespaceClass spec.rollout") {
-        begin_rollout(cp, "staged").await?;
-        until(cp, CLASS, "staged", |status| status["rollout"]["readySince"].is_string()).await?;
-    }
-    if names.contains(CLAIMS) {
-        serve_claims(cp).await?;
-    }
-    if names.contains(EXCEPTIONS) {
-        begin_paced_removal(cp).await?;
-        until(cp, CLASS, "halted", is_ready).await?;
-        begin_rollout(cp, "halted").await?;
-        until(cp, CLASS, "halted", |status| status["haltedBy"].is_array()).await?;
-        expire_and_keep_claims(cp).await?;
-        until(cp, CLASS, "production", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
-    }
-    if names.contains(VALUES) {
-        bind_missing_role(cp).await?;
-    }
-    if names.contains(INPUTS) {
-        change_inputs(cp).await?;
-        promote(cp, cli).await?;
-    }
-    if names.contains(UNDO_MARKS) {
-        undo(cp, cli).await?;
-        leave_scope(cp).await?;
-    }
-    if names.contains(TAKEN_BACK) {
-        until(cp, CLASS, "optional", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
-    }
-    if names.contains(SUSPENDED_TARGETS) {
-        suspend_target(cp).await?;
-    }
-    if names.contains(CANARY_EVIDENCE) {
-        await_canary(cp).await?;
-    }
-    if names.contains(ITEM_SETTINGS) {
-        use_item_settings(cp).await?;
-    }
+
+    World::new(cp, "record").classes().delete("retired", &DeleteParams::default()).await?;
+    until(cp, BINDING, "retiring", |status| status["objectsGo"].is_object()).await?;
+
+    begin_rollout(cp, "staged").await?;
+    until(cp, CLASS, "staged", |status| status["rollout"]["readySince"].is_string()).await?;
+
+    serve_claims(cp).await?;
+
+    begin_paced_removal(cp).await?;
+    until(cp, CLASS, "halted", is_ready).await?;
+    begin_rollout(cp, "halted").await?;
+    until(cp, CLASS, "halted", |status| status["haltedBy"].is_array()).await?;
+    expire_and_keep_claims(cp).await?;
+    until(cp, CLASS, "production", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
+
+    bind_missing_role(cp).await?;
+
+    change_inputs(cp).await?;
+    promote(cp, cli).await?;
+
+    undo(cp, cli).await?;
+    leave_scope(cp).await?;
+
+    until(cp, CLASS, "optional", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
+
+    suspend_target(cp).await?;
+
+    await_canary(cp).await?;
+
+    use_item_settings(cp).await?;
     Ok(())
 }
 
@@ -358,7 +326,7 @@ fn has_reason(status: &Value, reason: &str) -> bool {
     status["conditions"].as_array().into_iter().flatten().any(|condition| condition["reason"] == reason)
 }
 
-/// Waits for the status of an object. It is not decoded, because the release has other types than this version.
+/// Waits for the status of an object.
 async fn until(cp: &ControlPlane, kind: &str, name: &str, wanted: fn(&Value) -> bool) -> Result<()> {
     eventually(format!("{kind} {name} has the expected status"), async || {
         let mut all = objects(&cp.admin()).await?.into_iter();

@@ -1,4 +1,4 @@
-# For releases in which an undo leaves marks. scenario.rs then undoes an edit of the class `undone`, and an edit of the class
+# An undo leaves marks. scenario.rs then undoes an edit of the class `undone`, and an edit of the class
 # `corrected` that was not accepted. It also takes `departed` out of the scope.
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass

@@ -1,4 +1,4 @@
-# For releases with values: a class that uses one, and has an object in another namespace. scenario.rs then gives its role
+# Values: a class that uses one, and has an object in another namespace. scenario.rs then gives its role
 # binding a Role that does not exist.
 { apiVersion: v1, kind: Namespace, metadata: { name: tools } }
 ---

@@ -200,7 +200,7 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
     // Until all watches have listed their kinds, it is unknown whether what they had found is over.
     let may_still_fail = ready.status == Some(true) && observed.coverage.partial && is_doubtful(status);
     if !may_still_fail {
-        status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
+        status.conditions.retain(|condition| !crate::api::conditions::RETIRED.contains(&condition.type_.as_str()));
         set(status, READY, ready.status, &ready.reason, ready.message, observed.now);
     }
 }

@@ -5,7 +5,6 @@
 use std::{collections::BTreeSet, fs, path::Path};
 
 use anyhow::{Context, Result, ensure};
-use nsclass_shared::deprecated::metric_alias;
 
 use super::ROOT;
 use crate::{
@@ -18,20 +17,12 @@ pub(crate) fn page() -> Result<GeneratedFile> {
     for dir in ["controller/src", "shared/src", "webhook/src", "writeback/src"] {
         read(&Path::new(ROOT).join(dir), &mut metrics)?;
     }
-    let aliases: Vec<_> = metrics.iter().filter_map(alias).collect();
-    metrics.extend(aliases);
     ensure!(metrics.len() > 40, "only {} metrics were found", metrics.len());
     let text = format!(
         "The processes serve them at `/metrics` on port 8080. [Alerts](alerts.md) explains the alerts.\n\n{}",
         table(["metric", "type", "labels", "description"], metrics)
     );
     Ok(markdown::page("metrics.md", "Metrics", &text))
-}
-
-/// The row for the earlier name of a metric, if it has one.
-fn alias([name, kind, labels, _]: &[String; 4]) -> Option<[String; 4]> {
-    let (name, description) = metric_alias(name.trim_matches('`'))?;
-    Some([code(&name), kind.clone(), labels.clone(), description])
 }
 
 fn read(dir: &Path, metrics: &mut BTreeSet<[String; 4]>) -> Result<()> {
