@@ -260,9 +260,7 @@ impl<'a> ClassPass<'a> {
         let out_of_scope = u32::try_from(out_of_scope).ok().filter(|count| *count > 0);
         let status = FullClassStatus { basic, out_of_scope, rollout_record, promotion: standing.promotion };
 
-        // The counts of an earlier release can be equal and still lack `total` or `bound`.
-        let is_stored = before.as_ref() == Some(&status)
-            && class.data["status"]["namespaces"] == serde_json::json!(status.namespaces);
+        let is_stored = before.as_ref() == Some(&status);
         let changed_status = if self.is_used_only_by_other_instances() {
             self.with_own_condition(&status)
         } else {

@@ -208,7 +208,7 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
     eventually("the status and the metrics are current", async || {
         let all = snapshot(cp).await?;
         let counts = &all["NamespaceClass /staged"]["status"]["namespaces"];
-        ensure!(*counts == json!({ "total": 2, "bound": 2, "ready": 2, "failing": 0 }), "{counts}");
+        ensure!(*counts == json!({ "total": 2, "ready": 2, "failing": 0 }), "{counts}");
         for (name, retired) in
             [("NamespaceClass /staged", "GuardEngaged"), ("NamespaceClassBinding /steady", "Drifted")]
         {

@@ -71,7 +71,7 @@ async fn the_status_of_a_class_is_a_subresource() -> Result<()> {
     let classes: Api<NamespaceClass> = Api::all(client);
     let status = json!({ "status": {
         "observedGeneration": 1,
-        "namespaces": { "total": 3, "bound": 3, "ready": 2, "failing": 1 },
+        "namespaces": { "total": 3, "ready": 2, "failing": 1 },
         "conditions": [{
             "type": "Ready", "status": "False", "reason": "NamespacesFailing", "message": "pay: NotOwned",
             "lastTransitionTime": "2026-11-29T12:00:00Z", "observedGeneration": 1,
