@@ -56,14 +56,6 @@ pub(crate) struct Check {
     timeout: Duration,
 }
 
-/// What decides which policies and roles the chart has installed.
-#[derive(Clone, Copy)]
-struct Chart {
-    /// Whether it is as new as this tool. An older one does not fail for what only a newer one has.
-    is_current: bool,
-    has_writer: bool,
-}
-
 pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
         let client = connection::client(connection::find().await?.config.clone())?;
@@ -89,17 +81,15 @@ pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
 /// Stops only at a failure that the remaining checks depend on.
 async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()> {
     let installation = subject.installation;
-    let definitions = subject.definitions_are_current().await?;
-    let is_current = matches!(definitions, Outcome::Passed(_));
-    report.add(Ok(definitions))?;
+    report.add(Ok(subject.definitions_are_current().await?))?;
 
     let found = installation.configuration(&subject.client).await;
     let config = found.map(|found| found.map_or_else(|| installation.defaults(), |(config, _)| config));
     // The check of the controller's rights reports it if role bindings cannot be read.
     let writer = subject.account_of("writeback").await.ok().flatten();
-    let chart = Chart { is_current, has_writer: writer.is_some() };
+    let has_writer = writer.is_some();
 
-    report.add(subject.policies_deny(config.as_ref().ok(), chart).await)?;
+    report.add(subject.policies_deny(config.as_ref().ok(), has_writer).await)?;
     report.add(subject.user_can_write_classes().await)?;
     for outcome in subject.leftovers().await {
         report.add(Ok(outcome))?;
@@ -114,8 +104,8 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
     if let Some(outcome) = subject.instances_agree(&config).await {
         report.add(outcome)?;
     }
-    report.add(subject.controller_has_rights(&config, chart).await)?;
-    report.add(subject.webhook_has_rights(&config, chart).await)?;
+    report.add(subject.controller_has_rights(&config, has_writer).await)?;
+    report.add(subject.webhook_has_rights(&config).await)?;
     if let Some(account) = &writer {
         report.add(subject.writer_has_rights(account).await)?;
         report.add(subject.writer_leads().await)?;

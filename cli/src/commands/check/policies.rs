@@ -5,7 +5,6 @@ use k8s_openapi::api::admissionregistration::v1::{ValidatingAdmissionPolicy, Val
 use kube::{Api, ResourceExt, api::ListParams};
 use nsclass_shared::config::{CertificateSource, Config};
 
-use super::Chart;
 use crate::checks::{Subject, failure::Failure, report::Outcome};
 
 /// The policies that every installation needs.
@@ -22,7 +21,7 @@ const REQUIRED: [&str; 6] = [
 const FOR_CLAIMS: [&str; 2] = ["claims", "confined"];
 
 impl Subject<'_> {
-    pub(super) async fn policies_deny(&self, config: Option<&Config>, chart: Chart) -> Result<Outcome> {
+    pub(super) async fn policies_deny(&self, config: Option<&Config>, has_writer: bool) -> Result<Outcome> {
         let all = ListParams::default();
         let policies = Api::<ValidatingAdmissionPolicy>::all(self.client.clone()).list_metadata(&all).await;
         let policies = policies.context("cannot list ValidatingAdmissionPolicies")?;
@@ -45,10 +44,10 @@ impl Subject<'_> {
             remedy = "run helm upgrade with policies.enabled and claims.enabled";
         }
         let instance = &self.installation.instance;
-        if chart.is_current && config.is_some_and(|config| config.certificates.source == CertificateSource::BuiltIn) {
+        if config.is_some_and(|config| config.certificates.source == CertificateSource::BuiltIn) {
             required.push(format!("nsclass-{instance}-own-webhook"));
         }
-        if chart.has_writer {
+        if has_writer {
             required.push(format!("nsclass-{instance}-writeback"));
         }
 

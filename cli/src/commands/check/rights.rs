@@ -13,7 +13,6 @@ use nsclass_shared::{
     runtime::GetIfExists,
 };
 
-use super::Chart;
 use crate::{
     checks::{Subject, failure::Failure, report::Outcome},
     permissions::{classes_without_rights, holder::account_may},
@@ -136,7 +135,7 @@ impl Subject<'_> {
         Ok(Outcome::Passed("the writer has its own permissions".to_owned()))
     }
 
-    pub(super) async fn webhook_has_rights(&self, config: &Config, chart: Chart) -> Result<Outcome> {
+    pub(super) async fn webhook_has_rights(&self, config: &Config) -> Result<Outcome> {
         let operator_namespace = &config.operator_namespace;
         let account = self
             .account_of("webhook")
@@ -149,17 +148,12 @@ impl Subject<'_> {
             verbs: vec!["list".to_owned(), "watch".to_owned()],
             ..PolicyRule::default()
         };
-        let mut granted = [(Place::Cluster, Grant::Webhook.rules(&own)), (Place::Home, vec![revisions])];
-        if !chart.is_current {
-            for (_, rules) in &mut granted {
-                rules.retain(is_needed_by_every_webhook);
-            }
-        }
+        let granted = [(Place::Cluster, Grant::Webhook.rules(&own)), (Place::Home, vec![revisions])];
         self.ensure_granted("webhook", &account, granted).await?;
         Ok(Outcome::Passed("the webhook has its own permissions".to_owned()))
     }
 
-    pub(super) async fn controller_has_rights(&self, config: &Config, chart: Chart) -> Result<Outcome> {
+    pub(super) async fn controller_has_rights(&self, config: &Config, has_writer: bool) -> Result<Outcome> {
         let instance = &config.instance;
         let operator_namespace = &config.operator_namespace;
         let account = self
@@ -169,12 +163,8 @@ impl Subject<'_> {
         let own = config.own_objects(&format!("nsclass-{instance}"));
         let shown = account.join("/");
 
-        let granted = grants(config, chart.has_writer).map(|grant| {
-            let mut rules = grant.rules(&own);
-            rules.retain(|rule| chart.is_current || !is_new(grant, rule));
-            (grant.place(), rules)
-        });
-        let key = chart.has_writer.then(|| (Place::Home, WritebackGrant::Key.rules(instance)));
+        let granted = grants(config, has_writer).map(|grant| (grant.place(), grant.rules(&own)));
+        let key = has_writer.then(|| (Place::Home, WritebackGrant::Key.rules(instance)));
         self.ensure_granted("controller", &account, granted.chain(key)).await?;
 
         let classes = classes_without_rights(&self.client, &account).await?;
@@ -205,17 +195,6 @@ fn grants(config: &Config, has_writer: bool) -> impl Iterator<Item = Grant> {
     })
 }
 
-/// Whether a controller before version 0.4 lacks this rule.
-fn is_new(grant: Grant, rule: &PolicyRule) -> bool {
-    grant == Grant::ControllerCluster
-        && rule.resources.iter().flatten().any(|resource| resource == "clusterroles" || resource == "events")
-}
-
-/// Whether the webhook has this rule in all versions.
-fn is_needed_by_every_webhook(rule: &PolicyRule) -> bool {
-    rule.resources.iter().flatten().any(|resource| resource == "namespaces" || resource == "subjectaccessreviews")
-}
-
 /// Each permission of a rule with one group, as `VERB RESOURCE.GROUP`.
 fn rights_in(rule: &PolicyRule) -> Vec<String> {
     let group = rule.api_groups.clone().unwrap_or_default().concat();
@@ -236,25 +215,5 @@ fn attributes(right: &str, namespace: Option<&str>) -> ResourceAttributes {
         group,
         namespace: namespace.map(str::to_owned),
         ..ResourceAttributes::default()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_older_controller_is_excused_only_the_rights_that_its_chart_lacks() {
-        let own = Config::default().own_objects("nsclass-default");
-        let new = Grant::ALL
-            .into_iter()
-            .flat_map(|grant| grant.rules(&own).into_iter().filter(move |rule| is_new(grant, rule)));
-        let expected = [
-            "list clusterroles.rbac.authorization.k8s.io",
-            "watch clusterroles.rbac.authorization.k8s.io",
-            "create events.events.k8s.io",
-            "patch events.events.k8s.io",
-        ];
-        assert_eq!(new.flat_map(|rule| rights_in(&rule)).collect::<Vec<_>>(), expected);
     }
 }

@@ -34,14 +34,11 @@ pub(super) fn of(
     };
 
     let step = if status.rollout.is_some() { condition(conditions::ROLLED_OUT) } else { None };
-    // A controller of an earlier release writes neither `Stalled` nor `Reconciling`.
-    let halted = step.filter(|step| step.reason == Remark::RolloutHalted.as_str());
-    if let Some(stalled) = condition(conditions::STALLED).filter(|stalled| stalled.status == "True").or(halted) {
+    if let Some(stalled) = condition(conditions::STALLED).filter(|stalled| stalled.status == "True") {
         return (Progress::Failed, &stalled.message);
     }
 
-    let is_underway =
-        condition(conditions::RECONCILING).map_or(step.is_some(), |reconciling| reconciling.status == "True");
+    let is_underway = condition(conditions::RECONCILING).is_some_and(|reconciling| reconciling.status == "True");
     match ready.status.as_str() {
         "True" if step.is_none() => (Progress::Complete, "all namespaces have the latest revision"),
         // All namespaces have left the scope, so only a promotion ends the step.

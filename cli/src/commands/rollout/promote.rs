@@ -78,7 +78,7 @@ async fn store_request(
     let written = written.with_context(|| format!("NamespaceClass {name} was not promoted"))?;
     ensure!(
         written.data["status"]["promotion"].is_object(),
-        "promotions need version 0.5.0 of the operator and its CRDs"
+        "the CRD of NamespaceClass lacks status.promotion; upgrade the operator and its CRDs"
     );
     Ok(())
 }
