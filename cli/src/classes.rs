@@ -7,7 +7,7 @@ use kube::{
     Api, Client,
     api::{ApiResource, DynamicObject},
 };
-use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::api::NamespaceClass;
 
 pub(crate) fn classes(client: &Client) -> Api<DynamicObject> {
     Api::all_with(client.clone(), &ApiResource::erase::<NamespaceClass>(&()))

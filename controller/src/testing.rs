@@ -17,7 +17,7 @@ use kube::{
     },
 };
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass,
+    api::NamespaceClass,
     config::Config,
     names,
     runtime::{KeepRetryAfter, Scope, ServedKinds, TrimAnswers},

@@ -18,7 +18,7 @@ use kube::{
     core::ApiResource,
 };
 use nsclass_shared::{
-    api::{NamespaceClassBinding, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, NamespaceClassBinding},
     names::{controller_lease, writeback_lease},
 };
 use nsclass_testkit::{OPERATOR_NAMESPACE, eventually_within};

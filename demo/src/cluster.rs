@@ -10,7 +10,7 @@ use kube::{
     discovery::{ApiCapabilities, Scope, pinned_kind},
 };
 use nsclass_shared::{
-    api::{InventoryEntry, NamespaceClassBinding, v1alpha1::NamespaceClass},
+    api::{InventoryEntry, NamespaceClass, NamespaceClassBinding},
     mutex::lock,
 };
 use serde::de::DeserializeOwned;

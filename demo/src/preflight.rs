@@ -11,7 +11,7 @@ use kube::{
     core::ApiResource,
 };
 use nsclass_shared::{
-    api::{NamespaceClassBinding, crds, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, NamespaceClassBinding, crds},
     names::CLASS_LABEL,
 };
 use nsclass_testkit::OPERATOR_NAMESPACE;

@@ -8,7 +8,6 @@ mod branch;
 mod claim;
 mod class;
 mod class_status;
-mod compatibility;
 mod condition;
 pub mod conditions;
 mod counts;
@@ -32,10 +31,8 @@ pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, Nam
 pub(crate) use binding::{EntryExtras, FailedItem, Failures, LostElement};
 pub use branch::BranchName;
 pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
-pub use class::{Adoption, Drift, Immutable, OnDelete};
+pub use class::{Adoption, ClassSpec, Drift, Immutable, NamespaceClass, OnDelete};
 pub use class_status::{CanaryRecord, ClassStatus, FullClassStatus, Promotion, RolloutRecord};
-#[allow(deprecated, reason = "for programs of earlier releases")]
-pub use compatibility::{ClassSpec, NamespaceClass};
 pub(crate) use condition::LONGEST_MESSAGE;
 pub use condition::{Assessment, get_condition, set_condition};
 pub use counts::NamespaceCounts;
@@ -60,8 +57,3 @@ pub use watch_rule::{
     Author, ClusterWatchRule, ClusterWatchRuleSpec, KindRule, TargetRef, WatchRule, WatchRuleSpec, WatchRuleStatus,
 };
 pub use window::{BadWindow, CommitWindow};
-
-/// A class with every field of its CRD.
-pub mod v1alpha1 {
-    pub use crate::api::class::{ClassSpec, NamespaceClass};
-}

@@ -65,7 +65,7 @@ pub use settings::{IncludedKeys, ItemSettings};
 
 pub use crate::identity::rank;
 use crate::{
-    api::{FieldId, NamespaceMetadata, Revision, v1alpha1::ClassSpec},
+    api::{ClassSpec, FieldId, NamespaceMetadata, Revision},
     class::{
         budget::{MAX_CLASS_BYTES, MAX_CLIENT_SIDE_BYTES, MAX_ITEMS, MAX_LEVELS, MAX_OBJECT_BYTES, MAX_TEMPLATE_PATHS},
         finding::{Finding, ItemRef, Reason, Severity},

@@ -19,7 +19,7 @@ use kube::{
     Api, Client, ResourceExt,
     api::{ApiResource, DynamicObject, ListParams},
 };
-use nsclass_shared::api::{NamespaceClassBinding, crds, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
 use nsclass_testkit::{
     ControlPlane, Exclusive, Identity, OPERATOR_NAMESPACE, Program, World,
     assets::{PS, find_debian},

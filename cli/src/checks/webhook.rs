@@ -11,7 +11,7 @@ use kube::{
 };
 use nsclass_certs::{bundle, certificate::Certificate, verify::verify};
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass,
+    api::NamespaceClass,
     config::{CertificateSource, Config},
     names::INSTANCE_LABEL,
     runtime::GetIfExists,

@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp, Unit};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client, api::Patch};
 use nsclass_shared::{
-    api::{NamespaceClassBinding, OptOutDelay, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, NamespaceClassBinding, OptOutDelay},
     names::ALLOW_REMOVALS_ANNOTATION,
 };
 use serde_json::{Value, json};

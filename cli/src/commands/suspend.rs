@@ -10,7 +10,7 @@ use kube::{
     api::{ApiResource, DynamicObject, ListParams, Patch},
 };
 use nsclass_shared::{
-    api::{GitTarget, v1alpha1::NamespaceClass},
+    api::{GitTarget, NamespaceClass},
     catalog::{Catalog, class_of, is_suspended},
     names::{CLASS_LABEL, SUSPEND_ANNOTATION},
     text::counted,

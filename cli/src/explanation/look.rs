@@ -12,7 +12,7 @@ use kube::{
     api::{ApiResource, DynamicObject, ListParams},
 };
 use nsclass_shared::{
-    api::{ClassStatus, NamespaceClassBinding, v1alpha1::NamespaceClass},
+    api::{ClassStatus, NamespaceClass, NamespaceClassBinding},
     claims::Home,
     identity::GroupKind,
     names::REPORTING_CONTROLLER,

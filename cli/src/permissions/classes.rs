@@ -8,7 +8,7 @@ use kube::{
     api::{ApiResource, DynamicObject},
 };
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass,
+    api::NamespaceClass,
     class::{CompiledClass, ReadClass},
 };
 use serde_json::Value;

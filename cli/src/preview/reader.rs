@@ -14,7 +14,7 @@ use kube::{
     api::{ApiResource, DynamicObject, ListParams},
 };
 use nsclass_shared::{
-    api::{NamespaceClassBinding, Revision, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, NamespaceClassBinding, Revision},
     catalog::{ParsedClass, parse_revision},
     class::{
         CompiledItem, ReadClass,

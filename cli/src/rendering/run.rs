@@ -13,7 +13,7 @@ use kube::{
 };
 use nsclass_manifests::kinds::{KindTable, Kinds};
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass,
+    api::NamespaceClass,
     catalog::{Catalog, ClassSnapshot, class_label, class_of, selecting},
     class::{
         CompiledClass, CompiledItem, ReadClass,
@@ -162,10 +162,10 @@ impl<'a> Run<'a> {
     }
 
     fn compose(&self, name: &str, document: &Document) -> Result<ReadClass<'static>, String> {
-        let own = ReadClass::of_value(name, document.value["spec"].clone()).map_err(|error| error.to_string())?;
+        ReadClass::of_value(name, document.value["spec"].clone()).map_err(|error| error.to_string())?;
         let stored = self.catalog.get(name).ok_or("it cannot be read")?;
         let composed = self.catalog.composed(&stored, &self.settings.guarded).compiled?;
-        Ok(ReadClass { compiled: Arc::unwrap_or_clone(composed), ..own })
+        Ok(ReadClass { compiled: Arc::unwrap_or_clone(composed) })
     }
 
     fn validate(&mut self, class: ReadClass<'static>) -> CheckedClass {

@@ -17,7 +17,7 @@ use kube::{
     runtime::watcher::{self, Event},
 };
 use nsclass_shared::{
-    api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition, v1alpha1::NamespaceClass},
+    api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, conditions, get_condition},
     backoff::random,
     catalog::has_finalizer,
     mutex::lock,

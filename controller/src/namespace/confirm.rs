@@ -8,7 +8,7 @@ use kube::{
     Api,
     api::{ApiResource, DynamicObject, ListParams},
 };
-use nsclass_shared::{api::v1alpha1::NamespaceClass, reconcile::namespace::Basis};
+use nsclass_shared::{api::NamespaceClass, reconcile::namespace::Basis};
 
 use super::observe::{ObserveError, live_namespace};
 use crate::state::{classes, context::Context};

@@ -10,7 +10,7 @@ use kube::{
     runtime::{WatchStreamExt, reflector::store::Writer, watcher::Config as WatchConfig},
 };
 use nsclass_shared::{
-    api::{NamespaceClassBinding, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, NamespaceClassBinding},
     config::Settings,
     names,
     runtime::{

@@ -7,7 +7,7 @@ use kube::{
     api::{DynamicObject, ListParams, PartialObjectMeta},
 };
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass,
+    api::NamespaceClass,
     runtime::{Timeline, WentBack},
 };
 

@@ -14,7 +14,7 @@ use kube::{
     runtime::reflector::{ObjectRef, Store},
 };
 use nsclass_shared::{
-    api::{Assessment, v1alpha1::NamespaceClass},
+    api::{Assessment, NamespaceClass},
     catalog::{Catalog, ParsedClass},
     class::{CompiledClass, copy::Source, guarded::GuardedKeys},
     config::Settings,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, ensure};
 use http::{Request, header::CONTENT_TYPE};
 use kube::{ResourceExt, api::DynamicObject};
-use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::api::NamespaceClass;
 use serde_json::{Value, json};
 
 use crate::{

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use kube::{Api, api::DeleteParams};
-use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::api::NamespaceClass;
 
 use crate::{
     contents::Contents,

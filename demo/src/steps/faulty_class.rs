@@ -6,7 +6,7 @@ use kube::{
     api::{DynamicObject, PostParams},
     core::ApiResource,
 };
-use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::api::NamespaceClass;
 use serde_json::{Value, json};
 
 use crate::demo::Demo;

@@ -6,7 +6,7 @@ use kube::{
     Api,
     api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams},
 };
-use nsclass_shared::api::{get_condition, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{NamespaceClass, get_condition};
 use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Program, ScratchDir, install::STAND_INS};
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! The settings of a class that hold for all its items.
 
-use crate::api::{Adoption, BindingStatus, Drift, OnDelete, OptOutDelay, Revision, v1alpha1::ClassSpec};
+use crate::api::{Adoption, BindingStatus, ClassSpec, Drift, OnDelete, OptOutDelay, Revision};
 
 /// The settings of a class that a pass needs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

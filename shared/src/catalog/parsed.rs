@@ -41,9 +41,9 @@ impl ParsedClass {
             Err(error) => Self { facts: None, compiled: Err(error.to_string()), rollout: None, revision },
             Ok(mut class) => {
                 class.compiled.specs.insert(name.to_owned(), revision);
-                let spec = class.settings();
-                let facts = Some(ClassFacts::of_spec(generation, &spec));
-                Self { facts, compiled: Ok(Arc::new(class.compiled)), rollout: spec.rollout, revision }
+                let facts = Some(ClassFacts::of_spec(generation, class.settings()));
+                let rollout = class.settings().rollout.clone();
+                Self { facts, compiled: Ok(Arc::new(class.compiled)), rollout, revision }
             }
         }
     }

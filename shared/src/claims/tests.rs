@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::*;
 use crate::{
-    api::{ClaimSpec, v1alpha1::NamespaceClass},
+    api::{ClaimSpec, NamespaceClass},
     catalog::ClassSnapshot,
     config::Config,
     testing::{manifest, scope},

@@ -7,7 +7,7 @@ use std::{
 
 use super::{CompiledClass, CompiledItem, IncludedKeys, ItemSettings, duplicates, too_many_bytes, too_many_items};
 use crate::{
-    api::{FieldId, Host, NamespaceMetadata, OnDelete, v1alpha1::ClassSpec},
+    api::{ClassSpec, FieldId, Host, NamespaceMetadata, OnDelete},
     class::{
         budget::MAX_CLASS_BYTES,
         finding::{Finding, Reason, sentences},

@@ -10,8 +10,8 @@ use thiserror::Error;
 use super::{CompiledClass, ItemSettings, inputs, namespace_metadata, size::Budgets};
 use crate::{
     api::{
-        Adoption, ClaimRules, Drift, Immutable, InputSpec, Literal, NamespaceMetadata, OnDelete, OptOutDelay, Rollout,
-        v1alpha1::ClassSpec,
+        Adoption, ClaimRules, ClassSpec, Drift, Immutable, InputSpec, Literal, NamespaceMetadata, OnDelete,
+        OptOutDelay, Rollout,
     },
     class::{
         budget::MAX_OBJECT_BYTES,
@@ -46,9 +46,6 @@ impl Unreadable {
 /// A decoded and compiled class.
 #[derive(Debug, Clone)]
 pub struct ReadClass<'t> {
-    /// A copy of those settings that the type of earlier releases has. [`Self::settings`] returns all of them.
-    #[allow(deprecated, reason = "a released field keeps its type")]
-    pub spec: crate::api::ClassSpec,
     /// The items.
     pub compiled: CompiledClass<'t>,
 }
@@ -129,9 +126,8 @@ impl<'t> ReadClass<'t> {
     }
 
     /// How the objects are managed. The fields that are compiled, such as `resources`, are empty.
-    pub fn settings(&self) -> ClassSpec {
-        // `spec` is public, so a program that uses this crate may have changed it.
-        self.spec.clone().completed_by(self.compiled.settings.clone())
+    pub fn settings(&self) -> &ClassSpec {
+        &self.compiled.settings
     }
 
     fn of<R>(spec: SpecOf<R>, compile: impl FnOnce(R, &Declarations) -> CompiledClass<'t>) -> Self {
@@ -180,7 +176,7 @@ impl<'t> ReadClass<'t> {
             ));
         }
         compiled.note_declarations(&declared, inputs);
-        Self { spec: compiled.settings.clone().into(), compiled }
+        Self { compiled }
     }
 }
 
@@ -262,7 +258,7 @@ mod tests {
             let value = ReadClass::of_value("std", spec);
             let text = ReadClass::of_text("std", &text);
             let seen = |read: Result<ReadClass<'_>, Unreadable>| {
-                read.map(|class| (class.spec, class.compiled.findings().to_vec(), format!("{:?}", class.compiled.items())))
+                read.map(|class| (class.settings().clone(), class.compiled.findings().to_vec(), format!("{:?}", class.compiled.items())))
             };
             prop_assert_eq!(seen(value), seen(text));
         }

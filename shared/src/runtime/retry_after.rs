@@ -58,7 +58,7 @@ mod tests {
     use kube::{Api, Client, api::DynamicObject, core::ApiResource};
 
     use super::*;
-    use crate::api::v1alpha1::NamespaceClass;
+    use crate::api::NamespaceClass;
 
     /// The error that a client gets for this response.
     async fn error(code: u16, headers: &[(&'static str, &'static str)], body: &'static str) -> kube::core::Status {

@@ -8,7 +8,7 @@ use kube::{
     Api, ResourceExt,
     api::{ApiResource, DynamicObject, ListParams},
 };
-use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
 use nsclass_testkit::{ControlPlane, Identity, Program};
 
 /// The longest duration of a run: the sum of its deadlines.

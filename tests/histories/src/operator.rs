@@ -16,7 +16,7 @@ use kube::{
     core::{ApiResource, DynamicObject},
 };
 use nsclass_shared::{
-    api::{Host, NamespaceClassBinding, Revision, v1alpha1::NamespaceClass},
+    api::{Host, NamespaceClass, NamespaceClassBinding, Revision},
     catalog::{Catalog, ParsedClass, parse_revision, selecting},
     class::{
         copy::{Content, Source, Sources},

@@ -17,7 +17,7 @@ use kube::{
     client::Body,
     core::Status,
 };
-use nsclass_shared::api::{NamespaceClassBinding, crds, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
 use nsclass_testkit::ControlPlane;
 use serde_json::{Value, json};
 

@@ -15,7 +15,7 @@ use kube::{
     api::{PostParams, Request},
 };
 use nsclass_shared::{
-    api::{crds, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, crds},
     names::CLASS_LABEL,
 };
 use nsclass_testkit::ControlPlane;

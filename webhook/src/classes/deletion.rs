@@ -52,7 +52,7 @@ pub(super) fn namespace_count(class: &RawValue) -> Result<Option<usize>, Failure
 
 /// Describes what will happen to the objects of the class, and how to prevent it.
 pub(super) fn warning(namespaces: usize, class: &State<'_>) -> Finding {
-    let spec = class.class.as_ref().map(ReadClass::settings).unwrap_or_default();
+    let spec = class.class.as_ref().map(ReadClass::settings).cloned().unwrap_or_default();
     let (fate, keep) = match spec.on_delete {
         OnDelete::Delete => ("deleted", "keep"),
         OnDelete::Orphan => ("orphaned", "manage"),

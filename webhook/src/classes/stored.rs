@@ -13,7 +13,7 @@ use kube::{
     runtime::watcher::{self, Event},
 };
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass,
+    api::NamespaceClass,
     class::{keys::ClassKeys, rights::to_suspend},
     mutex::lock,
     runtime::{WATCH_SECONDS, watch_in_pages},

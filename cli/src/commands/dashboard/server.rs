@@ -23,7 +23,7 @@ use kube::{
     runtime::watcher::{self, Config},
 };
 use nsclass_shared::{
-    api::{NamespaceClassBinding, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, NamespaceClassBinding},
     names::{CLASS_LABEL, HOME_LABEL},
     runtime::{WATCH_SECONDS, watch_in_pages},
     scope::Selector,

@@ -15,7 +15,7 @@ use anyhow::{Context, Result};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
-    api::{NamespaceClassBinding, v1alpha1::ClassSpec},
+    api::{ClassSpec, NamespaceClassBinding},
     identity::ObjectIdentity,
     names::EXCEPT_ANNOTATION,
     scope::WatchedNamespace,

@@ -13,7 +13,7 @@ use kube::{
     core::PartialObjectMeta,
 };
 use nsclass_shared::{
-    api::{NamespaceClassBinding, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, NamespaceClassBinding},
     config::CertificatesConfig,
     names::{FINALIZER, INSTANCE_LABEL, MANAGED_BY_LABEL},
     runtime::{GetIfExists, deletion},

@@ -14,7 +14,7 @@ use kube::{
     api::{ApiResource, DynamicObject, PatchParams, PostParams},
 };
 use nsclass_shared::{
-    api::{NamespaceClassBinding, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, NamespaceClassBinding},
     names::CLASS_LABEL,
 };
 use serde_json::{Value, json};

@@ -50,16 +50,7 @@ fn a_class_with_every_field_of_the_schema_is_written_back_unchanged() {
 fn the_settings_of_a_class_are_all_fields_that_are_not_compiled() {
     let compiled = ["includes", "resources", "values", "inputs", "namespaceMetadata", "namespaceSelector"];
     let mut spec = complete()["spec"].take();
-    let settings = ReadClass::of_value("team", spec.clone()).unwrap().settings();
+    let settings = ReadClass::of_value("team", spec.clone()).unwrap().settings().clone();
     spec.as_object_mut().unwrap().retain(|field, _| !compiled.contains(&field.as_str()));
     assert_eq!(json!(settings), spec);
-}
-
-#[test]
-#[allow(deprecated, reason = "it tests the released type")]
-fn the_released_type_drops_only_what_it_says() {
-    let mut class = complete();
-    let released: crate::api::NamespaceClass = serde_json::from_value(class.clone()).unwrap();
-    class["spec"].as_object_mut().unwrap().retain(|field, _| field != "values" && field != "inputs");
-    assert_eq!(json!(released), class);
 }

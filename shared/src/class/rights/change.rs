@@ -24,7 +24,7 @@ use jiff::Timestamp;
 
 use super::{Needed, Object, Right, Verb, WRITES, on_kind, rights_of};
 use crate::{
-    api::v1alpha1::ClassSpec,
+    api::ClassSpec,
     class::{CompiledItem, ReadClass, Unreadable},
     identity::{GroupKind, Gvk},
     names::{GROUP, VERSION},
@@ -60,7 +60,7 @@ impl<'t> State<'t> {
 
     /// Everything except the items that decides how objects are managed.
     fn management(&self) -> (Option<ClassSpec>, bool, bool) {
-        (self.class.as_ref().ok().map(ReadClass::settings), self.suspended, self.protected)
+        (self.class.as_ref().ok().map(|class| class.settings().clone()), self.suspended, self.protected)
     }
 
     fn removals_until(&self) -> Option<Timestamp> {

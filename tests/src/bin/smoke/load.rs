@@ -14,7 +14,7 @@ use kube::{
     api::{DynamicObject, PostParams},
     core::ApiResource,
 };
-use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::api::NamespaceClass;
 use nsclass_testkit::{ControlPlane, Identity};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;

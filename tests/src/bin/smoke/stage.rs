@@ -14,7 +14,7 @@ use kube::{
     api::{DeleteParams, DynamicObject, ListParams, LogParams},
     core::ApiResource,
 };
-use nsclass_shared::api::{NamespaceClassBinding, get_condition, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, get_condition};
 use nsclass_testkit::{ControlPlane, Identity, Screen, audit::Mark, node::Node};
 
 use crate::{components::NAMESPACE, inputs::Inputs};

@@ -6,7 +6,7 @@ use kube::{
     Api, Client, Resource,
     api::{Patch, PatchParams},
 };
-use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
 use serde_json::{Value, json};
 
 use super::{binding::binding, class, client, config_map, create_binding, create_class};

@@ -10,7 +10,7 @@ use kube::{
     discovery::{self, pinned_kind},
 };
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass,
+    api::NamespaceClass,
     class::{
         CompiledClass, ReadClass, finding::sentences, guarded::GuardedKeys, policy::Policy, render::Rendered,
         variables::Variables,

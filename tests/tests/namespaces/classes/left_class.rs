@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use kube::{Api, ResourceExt};
-use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::api::NamespaceClass;
 use nsclass_testkit::{Operator, World, eventually, holds_for};
 use serde_json::json;
 

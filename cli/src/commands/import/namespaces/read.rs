@@ -8,7 +8,7 @@ use kube::{
 };
 use nsclass_manifests::kinds::{KindTable, Kinds};
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass, class::rights::RBAC_GROUP, identity::ObjectIdentity, runtime::KeepManagedFields,
+    api::NamespaceClass, class::rights::RBAC_GROUP, identity::ObjectIdentity, runtime::KeepManagedFields,
     scope::WatchedNamespace,
 };
 use serde_json::{Value, json};

@@ -14,7 +14,7 @@ use kube::{
     api::{ApiResource, DynamicObject, Patch, PatchParams},
 };
 use nsclass_shared::{
-    api::v1alpha1::NamespaceClass,
+    api::NamespaceClass,
     class::{
         missing::SelectorField,
         schema::{Document as SchemaDocument, Schemas},

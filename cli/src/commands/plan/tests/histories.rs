@@ -11,7 +11,7 @@ use nsclass_histories::{
     server::Server,
     view::View,
 };
-use nsclass_shared::api::{Host, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{Host, NamespaceClass};
 use proptest::sample::select;
 
 use crate::{

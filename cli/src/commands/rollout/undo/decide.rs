@@ -8,7 +8,7 @@ use std::sync::Arc;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject};
 use nsclass_shared::{
-    api::{Revision, v1alpha1::NamespaceClass},
+    api::{NamespaceClass, Revision},
     catalog::Catalog,
 };
 use serde_json::Value;

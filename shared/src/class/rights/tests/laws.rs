@@ -94,7 +94,7 @@ proptest! {
             prop_assert!(takes("delete", gone), "{gone:?}: {taken:?}");
         }
         let Some((old, new)) = old.zip(new) else { return Ok(()) };
-        let spec = |state: &State<'_>| state.class.as_ref().unwrap().spec.clone();
+        let spec = |state: &State<'_>| state.class.as_ref().unwrap().settings().clone();
         if spec(&old) != spec(&new) || (old.suspended, old.protected) != (new.suspended, new.protected) {
             for kept in &after {
                 prop_assert!(["create", "patch", "delete"].iter().all(|verb| takes(verb, kept)), "{kept:?}: {taken:?}");
