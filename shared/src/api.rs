@@ -27,8 +27,11 @@ mod ttl;
 mod watch_rule;
 mod window;
 
-pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, ObjectsGone};
-pub(crate) use binding::{EntryExtras, FailedItem, Failures, LostElement};
+pub(crate) use binding::FailedItem;
+pub use binding::{
+    BindingSpec, BindingStatus, Failures, InventoryEntry, LostElement, MAX_INVENTORY, NamespaceClassBinding,
+    ObjectsGone, Unknown,
+};
 pub use branch::BranchName;
 pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
 pub use class::{Adoption, ClassSpec, Drift, Immutable, NamespaceClass, OnDelete};

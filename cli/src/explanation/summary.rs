@@ -207,7 +207,7 @@ impl Seen {
             revision: status.and_then(|status| status.revision).map(|revision| (revision, self.is_earlier)),
             ready: status.and_then(|status| get_condition(&status.conditions, conditions::READY)).cloned(),
             halt: self.halt,
-            removal: binding.and_then(|binding| Some(binding.leaves_at()?).max(status?.waits_until())),
+            removal: binding.and_then(|binding| Some(binding.leaves_at()?).max(status?.waits_until)),
             inputs: inputs.unwrap_or_default(),
             guardrails: self.guardrails,
             access: entitlements::access([&self.objects, &self.unmanaged], &objects, &self.unlisted),

@@ -267,7 +267,7 @@ impl<'a> Simulation<'a> {
             labels: [(OBJECT_NAMESPACE_LABEL.to_owned(), self.situation.observed.name.clone())].into(),
             annotations: annotations
                 .into_iter()
-                .chain(entry.is_elsewhere().then(|| (ELSEWHERE_ANNOTATION.into(), "true".into())))
+                .chain(entry.elsewhere.then(|| (ELSEWHERE_ANNOTATION.into(), "true".into())))
                 .collect(),
             ..LiveObject::default()
         })

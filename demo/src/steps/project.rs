@@ -1,7 +1,6 @@
 //! A namespace gets an object in another one.
 
 use anyhow::{Context, Result, ensure};
-use nsclass_shared::api::InventoryEntry;
 use nsclass_testkit::{ControlPlane, install::STAND_INS};
 use serde_json::json;
 
@@ -27,7 +26,7 @@ pub async fn play(demo: &Demo<'_>, plane: &ControlPlane) -> Result<()> {
         plane.apply_yaml(&json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata }).to_string()).await?;
         let urls: Vec<_> = repos.split(',').map(|repo| format!("https://git.example.com/{repo}.git")).collect();
         demo.check(format!("AppProject team-{NAMESPACE} in argocd may deploy only from: {repos}"), async || {
-            let entry = demo.cluster.inventory(NAMESPACE).await?.into_iter().find(InventoryEntry::is_elsewhere);
+            let entry = demo.cluster.inventory(NAMESPACE).await?.into_iter().find(|entry| entry.elsewhere);
             let project =
                 demo.cluster.object(&entry.context("it is not recorded")?).await?.context("it does not exist")?;
             ensure!(project.data["spec"]["sourceRepos"] == json!(urls), "{}", project.data);

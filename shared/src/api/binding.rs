@@ -1,7 +1,6 @@
 //! `NamespaceClassBinding`: the durable record of what was applied in one namespace. `kubectl explain` shows these doc
 //! comments.
 
-mod extras;
 mod failures;
 
 use std::collections::BTreeMap;
@@ -13,8 +12,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-pub(crate) use extras::{EntryExtras, LostElement};
-pub(crate) use failures::{FailedItem, Failures};
+pub(crate) use failures::FailedItem;
+pub use failures::Failures;
 
 use super::{Exception, FieldEntry, Host, OnDelete, OptOutDelay, Revision, condition::MAX_CONDITIONS};
 use crate::{
@@ -103,7 +102,6 @@ pub struct BindingSpec {
 /// What was applied in the namespace, and what is missing. Only the controller writes it.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = extras::add_to_status_schema)]
 pub struct BindingStatus {
     /// The class that the namespace requests with its label `nsclass.io/name`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -128,6 +126,22 @@ pub struct BindingStatus {
     /// time, this is the revision that it had in between.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failing_since: Option<Revision>,
+    /// Set while the namespace fails. Each of its `items` has `name`, `reason` and a `hash` of the item. An item that
+    /// failed before the last edit also has `before`, its hash at that time, and halts no rollout.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "readable")]
+    #[schemars(schema_with = "failures_schema")]
+    pub failures: Option<Failures>,
+    /// Set while objects of a revision that an undo has taken back are left: that revision. They do not wait for a turn.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "readable")]
+    pub undone_revision: Option<Revision>,
+    /// Set while a large removal waits for the turn of this namespace: when that comes. A new leader keeps this time.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "readable")]
+    #[schemars(with = "Option<Time>")]
+    pub waits_until: Option<Timestamp>,
+    /// Set while the namespace is out of scope: the instance of the operator whose scope it has left.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 63))]
+    pub left_instance: Option<String>,
     /// The variables and values that the last successful rendering used.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub values: BTreeMap<String, String>,
@@ -184,6 +198,21 @@ impl BindingStatus {
             .map(|condition| condition.message.as_str())
     }
 
+    /// What fails in the namespace. `None` if nothing does, or if the stored `failures` are absent or about another
+    /// revision.
+    pub(crate) fn current_failures(&self) -> Option<&Failures> {
+        let failures = self.failures.as_ref()?;
+        let is_current = self.failing_since.is_some() && self.revision == Some(failures.revision);
+        is_current.then_some(failures)
+    }
+
+    /// Whether the binding reports this object as failing.
+    pub fn is_failing(&self, object: &ObjectIdentity) -> bool {
+        let name = object.readable();
+        self.current_failures()
+            .is_some_and(|failures| failures.items.iter().any(|item| item.name == name && item.group == object.group))
+    }
+
     /// Whether it records fields of the `ServiceAccount` `default`.
     pub fn has_account_fields(&self) -> bool {
         self.fields.iter().any(|entry| entry.id.kind == Host::ServiceAccount)
@@ -221,7 +250,7 @@ impl NamespaceClassBinding {
     /// When its namespace left the scope, if no instance manages it now, and it was not another instance's.
     pub fn left_scope_at(&self, instance: &str) -> Option<Timestamp> {
         let status =
-            self.status.as_ref().filter(|status| status.left_instance().is_none_or(|left| left == instance))?;
+            self.status.as_ref().filter(|status| status.left_instance.as_ref().is_none_or(|left| left == instance))?;
         let in_scope = super::get_condition(&status.conditions, super::conditions::IN_SCOPE)?;
         (self.spec.instance.is_empty() && in_scope.status == "False").then_some(in_scope.last_transition_time.0)
     }
@@ -256,9 +285,14 @@ fn fields_schema(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "x-kubernetes-preserve-unknown-fields": true })
 }
 
-/// A damaged list counts as lost. The keys of a namespace are then read from the namespace again.
-fn readable<'de, D: serde::Deserializer<'de>, T: DeserializeOwned>(list: D) -> Result<Vec<T>, D::Error> {
-    Ok(serde_json::from_value(Value::deserialize(list)?).unwrap_or_default())
+fn failures_schema(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true })
+}
+
+/// A damaged value counts as lost, and the rest of the binding stays readable. The keys of a namespace are then read
+/// from the namespace again.
+fn readable<'de, D: serde::Deserializer<'de>, T: DeserializeOwned + Default>(field: D) -> Result<T, D::Error> {
+    Ok(serde_json::from_value(Value::deserialize(field)?).unwrap_or_default())
 }
 
 fn binding_conditions_schema(_: &mut SchemaGenerator) -> Schema {
@@ -334,9 +368,26 @@ pub struct InventoryEntry {
     /// The previous class of an object that waits to be removed at that class's pace.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub class: String,
+    /// Its class has put the object into another namespace than that of the binding (class.md C26).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub elsewhere: bool,
+    /// It is a role binding that was replaced for another role, and that role has not been seen yet.
+    #[serde(default, rename = "awaitsRole", skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_role: bool,
+    /// What has left the keys of its lists, until the live object is seen without it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]
+    pub lost: Vec<LostElement>,
     /// Fields of another version of the operator, kept unchanged.
     #[serde(flatten)]
     pub unknown: Unknown,
+}
+
+/// An element that must leave a list of an object in another namespace.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LostElement {
+    /// The path of the list.
+    pub(crate) list: Vec<String>,
+    pub(crate) value: Value,
 }
 
 impl InventoryEntry {
@@ -350,6 +401,11 @@ impl InventoryEntry {
             name: identity.name.clone(),
             ..Self::default()
         }
+    }
+
+    /// This new entry in the binding of the namespace `home`.
+    pub(crate) fn for_namespace(self, home: &str) -> Self {
+        Self { elsewhere: self.identity().elsewhere(home).is_some(), ..self }
     }
 
     /// The identity of the object, which does not include the version.
@@ -423,6 +479,6 @@ impl InventoryEntry {
 
     /// Whether the object would outlast the namespace of the binding.
     pub fn is_outside(&self) -> bool {
-        self.is_cluster_scoped() || self.is_elsewhere()
+        self.is_cluster_scoped() || self.elsewhere
     }
 }

@@ -6,7 +6,7 @@ use crate::{api::Revision, reason::Reason};
 
 /// Everything that fails in a namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Failures {
+pub struct Failures {
     /// The revision that the namespace had then. An earlier release keeps this field of the status, but does not update it.
     pub(crate) revision: Revision,
     pub(crate) items: Vec<FailedItem>,

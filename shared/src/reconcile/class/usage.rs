@@ -97,7 +97,7 @@ impl ClassUsage {
                 requested_class == class || (requested_class.is_empty() && binding.spec.class_name == class);
             if asks_for_class
                 && latest.rollout.is_some()
-                && let Some(failures) = binding.status.as_ref().and_then(BindingStatus::failures)
+                && let Some(failures) = binding.status.as_ref().and_then(BindingStatus::current_failures)
             {
                 usage.failures.insert(name.clone(), failures);
             }

@@ -62,7 +62,7 @@ impl Records {
         }
         // After this pass the binding names the restored revision, also if a deletion has failed.
         let has_undone = self.lifecycles().any(|lifecycle| lifecycle.is_undone);
-        status.set_undone_revision(if has_undone { self.undone } else { None });
+        status.undone_revision = if has_undone { self.undone } else { None };
         // invariant: an inventory has at most MAX_INVENTORY entries.
         status.objects = u32::try_from(self.objects.len()).unwrap_or(u32::MAX);
     }

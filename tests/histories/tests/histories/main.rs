@@ -71,5 +71,5 @@ fn c47_a_namespace_that_waits_and_then_gets_another_class_keeps_its_time() {
 
     world.play(&Event::Later(4), Timing { classes_first: false, cut: Some(3), killed: true });
     world.play(&Event::Label(vec!["n4"], CLASS, Some("two")), Timing::default());
-    assert!(world.operator.servers["n4"].status().unwrap().waits_until().is_some());
+    assert!(world.operator.servers["n4"].status().unwrap().waits_until.is_some());
 }

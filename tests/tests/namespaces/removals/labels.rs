@@ -27,7 +27,7 @@ async fn c47_removals_are_limited_when_many_namespaces_lose_their_label() -> Res
     waiting(&world, 6).await?;
     let message = world.not_ready(&left[0], "OptingOut").await?;
     let status = world.binding(&left[0]).await?.and_then(|binding| binding.status);
-    let turn = status.and_then(|status| status.waits_until()).context("no status.waitsUntil")?;
+    let turn = status.and_then(|status| status.waits_until).context("no status.waitsUntil")?;
     ensure!(message.contains(&format!("will be deleted at {turn}")), "{message}");
     let (_, said) = nsclass(cp, &Identity::Admin, &["explain", &world.name(&left[0])]).await?;
     ensure!(said.contains(&format!("The objects are removed at {turn:.0}")), "{said}");

@@ -75,7 +75,7 @@ impl PassResult<'_> {
         let object = &record.identity;
         let failure = self.failure(&record.identity).map(|failure| failure.reason);
         let is_exempt = record.lifecycle.is_exception || record.leaves_as_it_is(situation, intent);
-        if is_exempt || !(gives_access(&object.group, &object.kind) || record.extras.is_elsewhere) {
+        if is_exempt || !(gives_access(&object.group, &object.kind) || record.is_elsewhere) {
             return None;
         }
 
@@ -91,7 +91,7 @@ impl PassResult<'_> {
             Fate::Keep if situation.observed.allows_writes(intent) && !matches!(intent, Intent::Leave(..)) => {
                 match self.holders.get(object) {
                     Some(holders) => holders.excess(),
-                    None if !record.extras.lost.is_empty() => Some(Excess::Elements(record.extras.lost.clone())),
+                    None if !record.lost.is_empty() => Some(Excess::Elements(record.lost.clone())),
                     None => self.may_give_more(record, failure).then_some(Excess::Unknown),
                 }
             }

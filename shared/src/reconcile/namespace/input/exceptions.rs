@@ -76,7 +76,7 @@ impl Exceptions {
             account.take_if(|object| !keep_or_record(object.identity.group_kind(), &object.identity.name));
 
             let inventory = status.into_iter().flat_map(|status| &status.inventory);
-            let elsewhere = inventory.filter(|entry| entry.is_elsewhere());
+            let elsewhere = inventory.filter(|entry| entry.elsewhere);
             for items in [waiting, left_out] {
                 items.retain(|item| {
                     elsewhere.clone().any(|entry| item.is_named(&entry.identity()))

@@ -22,7 +22,7 @@ pub(super) fn revision<E>(
 ) -> Result<Option<Version>, E> {
     let Version::Whole(facts, class) = due else { return Ok(None) };
     let binding_status = target.status_for(class.name());
-    let Some(old_revision) = binding_status.and_then(|status| status.undone_revision().or(status.revision)) else {
+    let Some(old_revision) = binding_status.and_then(|status| status.undone_revision.or(status.revision)) else {
         return Ok(None);
     };
 

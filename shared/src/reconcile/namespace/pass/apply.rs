@@ -40,7 +40,7 @@ pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>, rank: Rank) -> Result
 /// has changed its role (`awaits_role`), because tenants may create a `Role` later.
 async fn check_role(pass: &mut Pass<'_, impl Cluster>, desired: &Desired) -> Result<(), Stop> {
     let role = role_of(&desired.manifest);
-    let awaits_role = pass.records.object(&desired.identity).is_some_and(|record| record.extras.awaits_role);
+    let awaits_role = pass.records.object(&desired.identity).is_some_and(|record| record.awaits_role);
     let is_missing = match &*role.kind {
         // If the class itself defines the role, a failure to create the role is reported for that role.
         _ if pass.intent().rendering().is_some_and(|class| class.has(&role)) => false,
@@ -56,7 +56,7 @@ async fn check_role(pass: &mut Pass<'_, impl Cluster>, desired: &Desired) -> Res
         let Refusal { reason, message } = missing_role(&role);
         pass.fail(Some(&desired.identity), reason, message);
     } else if let Some(record) = pass.records.object_mut(&desired.identity) {
-        record.extras.awaits_role = false;
+        record.awaits_role = false;
     }
     Ok(())
 }
@@ -138,7 +138,7 @@ fn needs_update<C>(pass: &Pass<'_, C>, object: &Desired) -> bool {
     if record.leaves_as_it_is(pass.situation, pass.intent()) {
         return false;
     }
-    let is_being_replaced = record.extras.awaits_role && record.state.uid().is_none();
+    let is_being_replaced = record.awaits_role && record.state.uid().is_none();
     !was_applied_as(record, object) || is_being_replaced || pass.situation.only_reduces(&object.identity)
 }
 

@@ -57,7 +57,7 @@ fn must_wait_for<C>(pass: &Pass<'_, C>, old: &ObjectRecord, new: &ObjectIdentity
     }
 
     // Any new object of the same kind can be the old object with another name.
-    let both_are_elsewhere = old.extras.is_elsewhere && new.elsewhere(&pass.situation.observed.name).is_some();
+    let both_are_elsewhere = old.is_elsewhere && new.elsewhere(&pass.situation.observed.name).is_some();
     both_are_elsewhere
         && new.group_kind() == old.identity.group_kind()
         && old.state.was_created()
@@ -80,15 +80,14 @@ pub(super) async fn check_lost_elements(pass: &mut Pass<'_, impl Cluster>) -> Re
         };
 
         let wanted = wanted_content(pass, identity).unwrap_or(&Value::Null);
-        let remaining: Vec<_> =
-            record.extras.lost.iter().filter(|element| element.remains(&live, wanted)).cloned().collect();
+        let remaining: Vec<_> = record.lost.iter().filter(|element| element.remains(&live, wanted)).cloned().collect();
         // Report a conflict only if no other problem explains why the elements remain.
         if !remaining.is_empty() && !pass.result().explains(&record) {
             let message = "another client has changed a list, so the class cannot remove an element from it";
             pass.fail(Some(identity), Reason::ApplyConflict, message.to_owned());
         }
         if let Some(record) = pass.records.object_mut(identity) {
-            record.extras.lost = remaining;
+            record.lost = remaining;
         }
     }
     Ok(())
@@ -96,7 +95,7 @@ pub(super) async fn check_lost_elements(pass: &mut Pass<'_, impl Cluster>) -> Re
 
 /// Whether the object has lost elements, stays, and may be changed by this pass.
 fn needs_check<C>(pass: &Pass<'_, C>, record: &ObjectRecord) -> bool {
-    !record.extras.lost.is_empty()
+    !record.lost.is_empty()
         && record.lifecycle.fate() == Fate::Keep
         && pass.situation.observed.allows_writes(pass.intent())
         && !record.leaves_as_it_is(pass.situation, pass.intent())

@@ -117,7 +117,7 @@ async fn has_unconfirmed_grant(pass: &mut Pass<'_, impl Cluster>) -> Result<bool
     let observed = &pass.situation.observed;
     let grants: Vec<_> = pass.records.objects.iter().filter(|object| object.rank() == Rank::Grant).cloned().collect();
     for grant in grants {
-        let is_being_recreated = grant.extras.awaits_role || grant.state.hashes().is_some();
+        let is_being_recreated = grant.awaits_role || grant.state.hashes().is_some();
         if is_being_recreated {
             return Ok(true);
         }

@@ -54,7 +54,7 @@ impl Records {
         let is_active = |entry: &str| {
             // If only a part of the class is known, an entry is also active if its object is recorded or was released.
             let was_ours = || {
-                let local_records = self.objects.iter().filter(|record| !record.extras.is_elsewhere);
+                let local_records = self.objects.iter().filter(|record| !record.is_elsewhere);
                 let mut recorded = local_records.map(|record| &record.identity).chain(&account);
                 released(status).any(|released| released == entry) || recorded.any(|object| names_object(entry, object))
             };

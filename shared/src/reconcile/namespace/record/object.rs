@@ -2,7 +2,7 @@
 
 use super::{fate::Fate, lifecycle::Lifecycle};
 use crate::{
-    api::{EntryExtras, InventoryEntry},
+    api::{InventoryEntry, LostElement, Unknown},
     class::rank::Rank,
     identity::ObjectIdentity,
     reconcile::namespace::ObjectRef,
@@ -18,7 +18,13 @@ pub(crate) struct ObjectRecord {
     pub(crate) lifecycle: Lifecycle,
     /// It is a grant that goes whatever else is wrong. Stored as `revoked`.
     pub(crate) is_withdrawn: bool,
-    pub(crate) extras: EntryExtras,
+    /// It is in another namespace than that of the binding.
+    pub(crate) is_elsewhere: bool,
+    /// It is a role binding that was replaced for another role, and that role has not been seen yet.
+    pub(crate) awaits_role: bool,
+    /// What has left the keys of its lists, until the live object is seen without it.
+    pub(crate) lost: Vec<LostElement>,
+    pub(super) unknown: Unknown,
 }
 
 /// What is known of the live object.
@@ -108,7 +114,10 @@ impl ObjectRecord {
             state: State::read(entry),
             lifecycle: Lifecycle::read(entry.on_delete, &entry.from, entry.going, &entry.class),
             is_withdrawn: entry.revoked,
-            extras: entry.extras(),
+            is_elsewhere: entry.elsewhere,
+            awaits_role: entry.awaits_role,
+            lost: entry.lost.clone(),
+            unknown: entry.unknown.clone(),
         }
     }
 
@@ -124,7 +133,11 @@ impl ObjectRecord {
             going,
             class,
             revoked: self.is_withdrawn,
-            ..InventoryEntry::reserved(&self.identity, &self.version).with_extras(&self.extras)
+            elsewhere: self.is_elsewhere,
+            awaits_role: self.awaits_role,
+            lost: self.lost.clone(),
+            unknown: self.unknown.clone(),
+            ..InventoryEntry::reserved(&self.identity, &self.version)
         }
     }
 
@@ -134,12 +147,12 @@ impl ObjectRecord {
             && entry.on_delete == self.lifecycle.retention.rule()
             && (entry.applied.is_empty() || self.state.hashes().is_some())
             && (entry.uid.is_empty() || self.state.uid().is_some())
-            && (!self.extras.awaits_role || entry.extras().awaits_role)
+            && (!self.awaits_role || entry.awaits_role)
     }
 
     /// Whether it would outlast its namespace, so that the operator must delete it.
     pub(crate) fn is_outside(&self) -> bool {
-        self.extras.is_elsewhere || self.identity.namespace.is_none()
+        self.is_elsewhere || self.identity.namespace.is_none()
     }
 
     pub(crate) fn reference(&self) -> ObjectRef {

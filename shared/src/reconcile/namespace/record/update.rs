@@ -94,9 +94,9 @@ impl Records {
             return;
         }
         for (identity, lists) in &situation.elsewhere.lists {
-            if let Some(ObjectRecord { extras, .. }) = self.object_mut(identity) {
-                extras.lost.retain(|element| !lists.lost.contains(element));
-                extras.lost.extend(lists.lost.iter().cloned());
+            if let Some(record) = self.object_mut(identity) {
+                record.lost.retain(|element| !lists.lost.contains(element));
+                record.lost.extend(lists.lost.iter().cloned());
             }
         }
     }

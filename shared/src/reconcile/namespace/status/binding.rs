@@ -117,7 +117,7 @@ fn out_of_scope(observed: &Observed, stored: &NamespaceClassBinding) -> Namespac
     binding.spec.instance.clear();
     let status = binding.status.get_or_insert_default();
     status.objects_go = None;
-    status.set_left_instance(Some(&observed.instance));
+    status.left_instance = Some(observed.instance.clone());
 
     let kept = "existing objects are kept, but neither repaired nor deleted";
     let cause = format!("outside the scope of instance {}: {kept}", observed.instance);
@@ -159,7 +159,7 @@ fn note_slips(status: &mut BindingStatus, observed: &Observed, slips: &[Slip]) {
 
 fn note_scope(observed: &Observed, status: &mut BindingStatus) {
     if observed.scope == Verdict::InScope {
-        status.set_left_instance(None);
+        status.left_instance = None;
         let message = format!("the namespace is in the scope of instance {}", observed.instance);
         set(status, IN_SCOPE, Some(true), Remark::InScope.as_str(), message, observed.now);
     }
@@ -192,9 +192,9 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
     status.failing_since = failing_since(status, observed.status().and_then(|before| before.revision), &ready);
     // A pass that applies nothing, as during a suspension, leaves the record of a failing namespace as it is.
     if status.failing_since.is_none() {
-        status.set_failures(None);
+        status.failures = None;
     } else if let Intent::Converge(goal) = intent {
-        status.set_failures(failures::record(end.situation, goal, end.progress, &failures));
+        status.failures = failures::record(end.situation, goal, end.progress, &failures);
     }
 
     // Until all watches have listed their kinds, it is unknown whether what they had found is over.

@@ -39,7 +39,7 @@ pub(super) fn record(
 
 /// Sets `before` in the items whose failure is old. That needs a record which names the item.
 fn mark_old_failures(items: &mut [FailedItem], situation: &Situation, revision: Revision) {
-    let Some(recorded) = situation.observed.status().and_then(BindingStatus::failures) else { return };
+    let Some(recorded) = situation.observed.status().and_then(BindingStatus::current_failures) else { return };
     let is_of_this_rollout = recorded.revision == revision || situation.edit.replaced.contains(&recorded.revision);
 
     // Recorded failures become old only if their revision was finished. A namespace that missed an undo still has the

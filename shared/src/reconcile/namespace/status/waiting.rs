@@ -42,12 +42,12 @@ pub(super) fn note(binding: &mut NamespaceClassBinding, records: &Records, turn:
     let reason = Remark::RemovalsPaced.as_str();
     let message = with_remedy(&cause, &remedy);
     set(status, conditions::REMOVALS_WAITING, Some(true), reason, message, now);
-    status.set_waits_until(Some(turn));
+    status.waits_until = Some(turn);
 }
 
 pub(super) fn clear(status: &mut BindingStatus) {
     status.conditions.retain(|condition| condition.type_ != conditions::REMOVALS_WAITING);
-    status.set_waits_until(None);
+    status.waits_until = None;
 }
 
 /// The time that a binding has announced.
@@ -55,7 +55,7 @@ pub(crate) fn announced_turn(binding: &NamespaceClassBinding) -> Option<Timestam
     let status = binding.status.as_ref()?;
     let waiting = get_condition(&status.conditions, conditions::REMOVALS_WAITING)?;
     // An earlier release does not write the field. After a rollback, it leaves the time of an earlier removal there.
-    let stored = status.waits_until().filter(|turn| *turn >= waiting.last_transition_time.0);
+    let stored = status.waits_until.filter(|turn| *turn >= waiting.last_transition_time.0);
     stored.or_else(|| turn_in_message(&waiting.message))
 }
 

@@ -122,7 +122,7 @@ fn c47_what_an_undo_could_not_delete_at_first_does_not_wait_afterwards() {
         server.patch(&Policy.identity(name), &json!({ "metadata": { "finalizers": ["example.com/slow"] } }));
     }
     assert_eq!(world.undo("one").settle().having(Policy), 5);
-    assert!(world.0.servers.values().all(|server| server.status().unwrap().waits_until().is_none()));
+    assert!(world.0.servers.values().all(|server| server.status().unwrap().waits_until.is_none()));
 }
 
 #[test]

@@ -22,7 +22,7 @@ pub(crate) struct Elsewhere {
 impl Elsewhere {
     pub(crate) fn of(managed: Managed<'_>) -> Self {
         let Managed { settings, target, class, .. } = managed;
-        let entries: Vec<_> = managed.inventory().filter(|entry| entry.is_elsewhere()).collect();
+        let entries: Vec<_> = managed.inventory().filter(|entry| entry.elsewhere).collect();
         if entries.is_empty() {
             return Self::default();
         }

@@ -150,7 +150,7 @@ pub(super) async fn apply(
         _ => Attempt::Read,
     };
 
-    let is_being_replaced = pass.records.object(identity).is_some_and(|record| record.extras.awaits_role);
+    let is_being_replaced = pass.records.object(identity).is_some_and(|record| record.awaits_role);
     let is_rendered = pass.intent().rendering().is_some_and(|class| class.has(identity));
     let is_doubtful = recorded.uid().is_none() && !is_being_replaced && !is_rendered;
     let mut applier = Applier {

@@ -165,7 +165,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
                 // is lost, a later pass needs this hash to prove that the class still gives the same manifest.
                 record.state.forget_uid();
             }
-            record.extras.awaits_role = true;
+            record.awaits_role = true;
             binding::write_ahead(self.pass).await?;
         }
         self.delete(live).await
