@@ -35,7 +35,7 @@ pub use binding::{
 pub use branch::BranchName;
 pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
 pub use class::{Adoption, ClassSpec, Drift, Immutable, NamespaceClass, OnDelete};
-pub use class_status::{CanaryRecord, ClassStatus, FullClassStatus, Promotion, RolloutRecord};
+pub use class_status::{CanaryRecord, ClassStatus, Promotion, RolloutRecord};
 pub(crate) use condition::LONGEST_MESSAGE;
 pub use condition::{Assessment, get_condition, set_condition};
 pub use counts::NamespaceCounts;

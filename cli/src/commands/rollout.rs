@@ -16,7 +16,7 @@ use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::{
-    api::{FullClassStatus, NamespaceClassBinding},
+    api::{ClassStatus, NamespaceClassBinding},
     rollout::left_scope_note,
 };
 use serde_json::json;
@@ -203,7 +203,7 @@ fn find<'r>(
 }
 
 /// What to add to a sentence about all namespaces of a class.
-fn left_scope(status: &FullClassStatus) -> String {
+fn left_scope(status: &ClassStatus) -> String {
     left_scope_note(status.out_of_scope.unwrap_or_default() as usize)
 }
 

@@ -2,7 +2,7 @@
 
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
-    api::{ClassStatus, FullClassStatus, NamespaceClassBinding, conditions::NAMESPACES_SELECTED, get_condition},
+    api::{ClassStatus, NamespaceClassBinding, conditions::NAMESPACES_SELECTED, get_condition},
     catalog::Catalog,
     class::{CompiledClass, schema::nearest, template::Variable},
     reason::Remark,
@@ -49,7 +49,7 @@ pub(super) fn refused_write(namespace: &WatchedNamespace, classes: &Classes<'_>)
 
 /// The message of the halt, if this namespace is one of its causes.
 pub(super) fn halt(namespace: &str, class: &DynamicObject) -> Option<String> {
-    let status = FullClassStatus::of(class)?;
+    let status = ClassStatus::of(class)?;
     let halted_by = status.halted_by.as_ref()?;
     if !halted_by.iter().any(|name| name == namespace) {
         return None;

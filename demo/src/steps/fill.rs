@@ -26,7 +26,7 @@ pub async fn play(demo: &Demo<'_>) -> Result<()> {
         for file in CLASSES {
             for name in demo.examples.names_in(file)? {
                 let class = demo.cluster.class(&name).await?.context("a class does not exist")?;
-                let conditions = class.status.unwrap_or_default().basic.conditions;
+                let conditions = class.status.unwrap_or_default().conditions;
                 let accepted = get_condition(&conditions, "Accepted").context("no condition Accepted yet")?;
                 ensure!(accepted.status == "True", "{name}: {}", accepted.message);
             }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     ClaimRules, Item, NamespaceMetadata, OptOutDelay, Rollout,
-    class_status::FullClassStatus,
+    class_status::ClassStatus,
     input::{InputSpec, Literal, MAX_DECLARATIONS},
 };
 
@@ -22,7 +22,7 @@ use super::{
     root = "NamespaceClass",
     plural = "namespaceclasses",
     shortname = "nsc",
-    status = "FullClassStatus",
+    status = "ClassStatus",
     derive = "PartialEq",
     doc = "A set of manifests for namespaces. Each namespace with the label nsclass.io/name=<name of this class> \
            gets these objects. The operator updates them when the class changes, and removes them when the namespace \

@@ -1,6 +1,4 @@
-//! The complete status of a class. `kubectl explain` shows these doc comments.
-
-use std::ops::Deref;
+//! The status of a class. `kubectl explain` shows these doc comments.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::core::DynamicObject;
@@ -15,27 +13,6 @@ use super::{
 use crate::reason::Remark;
 
 /// The state of the namespaces of this class. The controller writes it, and `nsclass rollout` can lift a halt in it.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
-#[serde(rename_all = "camelCase")]
-pub struct FullClassStatus {
-    /// The counts, the revision and the conditions.
-    #[serde(flatten)]
-    pub basic: ClassStatus,
-    /// How many namespaces have left the operator's scope with this class, if any. They keep their objects, are not
-    /// updated, and do not count in `namespaces`.
-    #[serde(default)]
-    #[schemars(with = "Option<i32>", range(min = 0))]
-    pub out_of_scope: Option<u32>,
-    /// What the controller remembers about the rollouts of this class.
-    #[serde(default)]
-    pub rollout_record: Option<RolloutRecord>,
-    /// A request of `nsclass rollout promote`. The controller removes it when it has acted on it, or when its step is
-    /// over.
-    #[serde(default)]
-    pub promotion: Option<Promotion>,
-}
-
-/// The status of a class, without `outOfScope`, `rolloutRecord` and `promotion`.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct ClassStatus {
@@ -62,6 +39,18 @@ pub struct ClassStatus {
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub halted_by: Option<Vec<String>>,
+    /// How many namespaces have left the operator's scope with this class, if any. They keep their objects, are not
+    /// updated, and do not count in `namespaces`.
+    #[serde(default)]
+    #[schemars(with = "Option<i32>", range(min = 0))]
+    pub out_of_scope: Option<u32>,
+    /// What the controller remembers about the rollouts of this class.
+    #[serde(default)]
+    pub rollout_record: Option<RolloutRecord>,
+    /// A request of `nsclass rollout promote`. The controller removes it when it has acted on it, or when its step is
+    /// over.
+    #[serde(default)]
+    pub promotion: Option<Promotion>,
     /// `Accepted` tells whether the operator found no mistake; an item with one is not applied. `Ready` tells whether
     /// every namespace of the class has its latest revision: it is `Unknown` while an edit is on its way, and `False`
     /// if something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not
@@ -89,21 +78,6 @@ impl ClassStatus {
     /// Whether the rollout has not reached a namespace with this revision yet.
     pub fn is_ahead_of(&self, revision: Option<Revision>) -> bool {
         self.rollout.is_some() && self.revision != revision
-    }
-}
-
-impl FullClassStatus {
-    /// The status of a class, if it has one that can be read.
-    pub fn of(class: &DynamicObject) -> Option<Self> {
-        Self::deserialize(class.data.get("status")?).ok()
-    }
-}
-
-impl Deref for FullClassStatus {
-    type Target = ClassStatus;
-
-    fn deref(&self) -> &ClassStatus {
-        &self.basic
     }
 }
 

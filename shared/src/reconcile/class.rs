@@ -18,10 +18,7 @@ use kube::{ResourceExt, core::DynamicObject};
 
 pub use crate::rollout::summary::Unhealthy;
 use crate::{
-    api::{
-        Assessment, ClassStatus, FullClassStatus, NamespaceClassBinding, Revision, RolloutRecord, conditions,
-        get_condition,
-    },
+    api::{Assessment, ClassStatus, NamespaceClassBinding, Revision, RolloutRecord, conditions, get_condition},
     catalog::{Catalog, ParsedClass, has_finalizer},
     class::{CompiledClass, selection::Selecting},
     config::Settings,
@@ -81,7 +78,7 @@ pub struct ClassOutcome {
     /// The revisions to store.
     pub revisions: KeptRevisions,
     /// The status, if it has changed.
-    pub status: Option<FullClassStatus>,
+    pub status: Option<ClassStatus>,
     /// When the pause of the rollout ends.
     pub holds_until: Option<Timestamp>,
     /// Whether namespaces wait for the class label. No event tells the class if one of them stops matching.
@@ -131,7 +128,7 @@ pub struct ClassPass<'a> {
     latest: ParsedClass,
     usage: ClassUsage,
     /// The status that the class has.
-    stored: Option<FullClassStatus>,
+    stored: Option<ClassStatus>,
 }
 
 impl<'a> ClassPass<'a> {
@@ -143,7 +140,7 @@ impl<'a> ClassPass<'a> {
     ) -> Self {
         let latest = caches.catalog.composed(class, &caches.settings.guarded);
         let usage = ClassUsage::of(caches, class, &latest, bindings);
-        let stored = FullClassStatus::of(class);
+        let stored = ClassStatus::of(class);
         Self { caches, class, name: class.name_any(), latest, usage, stored }
     }
 
@@ -250,15 +247,15 @@ impl<'a> ClassPass<'a> {
             unwritten: unwritten.as_deref(),
             follows_undo,
         };
-        let mut basic = status_with(before.as_deref(), &state, &namespaces, details, now);
-        basic.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
-        basic.conditions.extend(messages.canaries_healthy());
+        let mut status = status_with(before.as_ref(), &state, &namespaces, details, now);
+        status.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
+        status.conditions.extend(messages.canaries_healthy());
 
-        basic.halted_by = Some(standing.halted_by).filter(|names| !names.is_empty());
-        let rollout_record = Some(standing.record).filter(|record| *record != RolloutRecord::default());
+        status.halted_by = Some(standing.halted_by).filter(|names| !names.is_empty());
+        status.rollout_record = Some(standing.record).filter(|record| *record != RolloutRecord::default());
         let out_of_scope = usage.namespaces.iter().filter(|namespace| namespace.has_left_scope()).count();
-        let out_of_scope = u32::try_from(out_of_scope).ok().filter(|count| *count > 0);
-        let status = FullClassStatus { basic, out_of_scope, rollout_record, promotion: standing.promotion };
+        status.out_of_scope = u32::try_from(out_of_scope).ok().filter(|count| *count > 0);
+        status.promotion = standing.promotion;
 
         let is_stored = before.as_ref() == Some(&status);
         let changed_status = if self.is_used_only_by_other_instances() {
@@ -312,7 +309,7 @@ impl<'a> ClassPass<'a> {
 
     /// Whether this status begins to roll out an edit that no canary tries, although the class names canaries
     /// (class.md C70). A return to a finished revision needs no trial.
-    pub fn skips_canaries(&self, status: &FullClassStatus) -> bool {
+    pub fn skips_canaries(&self, status: &ClassStatus) -> bool {
         let Some(stored) = &self.stored else { return false };
         let is_edit = stored.revision.is_some() && stored.revision != status.revision;
         let mut finished = stored.rollout_record.iter().flat_map(|record| &record.earlier_revisions);
@@ -397,16 +394,16 @@ impl<'a> ClassPass<'a> {
     }
 
     /// The stored status with the condition `OtherInstance.NAME` of this instance, if that has changed in `status`.
-    fn with_own_condition(&self, status: &ClassStatus) -> Option<FullClassStatus> {
+    fn with_own_condition(&self, status: &ClassStatus) -> Option<ClassStatus> {
         let kind = format!("{}.{}", conditions::OTHER_INSTANCE, self.caches.settings.config.instance);
         let own = get_condition(&status.conditions, &kind)?;
         let mut stored = self.stored.clone()?;
         if get_condition(&stored.conditions, &kind) == Some(own) {
             return None;
         }
-        match stored.basic.conditions.iter_mut().find(|condition| condition.type_ == kind) {
+        match stored.conditions.iter_mut().find(|condition| condition.type_ == kind) {
             Some(condition) => condition.clone_from(own),
-            None => stored.basic.conditions.push(own.clone()),
+            None => stored.conditions.push(own.clone()),
         }
         Some(stored)
     }

@@ -37,8 +37,8 @@ use super::{
 };
 use crate::{
     api::{
-        CanaryRecord, Failures, FullClassStatus, Promotion, Revision, Rollout, RolloutProgress, RolloutRecord,
-        conditions, get_condition,
+        CanaryRecord, ClassStatus, Failures, Promotion, Revision, Rollout, RolloutProgress, RolloutRecord, conditions,
+        get_condition,
     },
     reason::Reason,
 };
@@ -99,7 +99,7 @@ enum NamespaceVerdict {
 type Judged<'a> = (&'a NamespaceSummary, NamespaceVerdict);
 
 impl Standing {
-    pub(crate) fn of(status: &FullClassStatus) -> Self {
+    pub(crate) fn of(status: &ClassStatus) -> Self {
         let canaries_healthy = get_condition(&status.conditions, conditions::CANARIES_HEALTHY);
         let unhealthy_since = match (&status.rollout_record, canaries_healthy) {
             (None, Some(condition)) => Some(condition.last_transition_time.0),

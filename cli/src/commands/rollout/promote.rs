@@ -9,7 +9,7 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_shared::{
-    api::{ClassStatus, FullClassStatus, Promotion, Revision, conditions, get_condition},
+    api::{ClassStatus, Promotion, Revision, conditions, get_condition},
     catalog::Catalog,
 };
 use serde_json::json;
@@ -41,7 +41,7 @@ pub(super) async fn run(
         )?;
         out.line(format!(
             "NamespaceClass {name} has no rollout in progress: all its namespaces get the latest revision{}",
-            left_scope(&FullClassStatus::of(&class).unwrap_or_default())
+            left_scope(&ClassStatus::of(&class).unwrap_or_default())
         ))?;
         return Ok(ExitCode::SUCCESS);
     };
@@ -83,7 +83,7 @@ async fn store_request(
     Ok(())
 }
 
-fn print_outcome(name: &str, promotion: &Promotion, status: &FullClassStatus, out: &mut Output) -> Result<ExitCode> {
+fn print_outcome(name: &str, promotion: &Promotion, status: &ClassStatus, out: &mut Output) -> Result<ExitCode> {
     let Promotion { revision, step, passes, .. } = promotion;
     let is_promoted =
         status.revision == Some(*revision) && status.rollout.as_ref().is_none_or(|rollout| rollout.step > *step);
@@ -159,10 +159,10 @@ fn is_rejected(class: &DynamicObject) -> bool {
 }
 
 /// The status once the controller has taken the request, or the time is over.
-async fn answer(client: &Client, name: &str) -> Result<FullClassStatus> {
+async fn answer(client: &Client, name: &str) -> Result<ClassStatus> {
     let deadline = Instant::now() + PATIENCE;
     loop {
-        let status = FullClassStatus::of(&class(client, name).await?).unwrap_or_default();
+        let status = ClassStatus::of(&class(client, name).await?).unwrap_or_default();
         if status.promotion.is_none() || Instant::now() >= deadline {
             return Ok(status);
         }

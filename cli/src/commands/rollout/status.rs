@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::Client;
 use nsclass_shared::{
-    api::{FullClassStatus, NamespaceCounts, Revision},
+    api::{ClassStatus, NamespaceCounts, Revision},
     catalog::Catalog,
     reconcile::class::refused_write,
     rollout::promote_command,
@@ -240,7 +240,7 @@ impl Standing {
     fn of(classes: &RelatedClasses, name: &str) -> Option<Self> {
         let class = classes.get(name)?;
         let specs = classes.specs(name);
-        let status = FullClassStatus::of(&class).unwrap_or_default();
+        let status = ClassStatus::of(&class).unwrap_or_default();
 
         let knows_all_includes = specs.len() == classes.included_in(name).len();
         let composed_revision = (specs.len() > 1 && knows_all_includes).then(|| classes.revision(name));

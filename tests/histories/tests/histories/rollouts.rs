@@ -16,7 +16,7 @@ use nsclass_histories::{
 };
 use nsclass_needs::size;
 use nsclass_shared::{
-    api::{FullClassStatus, Host, Promotion, get_condition},
+    api::{ClassStatus, Host, Promotion, get_condition},
     reconcile::namespace::Requeue,
 };
 use proptest::{prelude::*, sample::select};
@@ -335,8 +335,8 @@ impl World {
         NAMESPACES.iter().filter(|name| self.version(name) == self.versions[0]).count()
     }
 
-    fn status(&self) -> FullClassStatus {
-        FullClassStatus::of(&self.operator.classes.objects["one"]).unwrap_or_default()
+    fn status(&self) -> ClassStatus {
+        ClassStatus::of(&self.operator.classes.objects["one"]).unwrap_or_default()
     }
 
     fn step(&self) -> Option<u32> {
@@ -492,10 +492,10 @@ fn c72_c125_a_halt_says_its_cause_and_a_promotion_passes_only_the_namespaces_tha
     assert_eq!(world.play([Wait(PAUSE)]).count(), 2, "its author has not seen that n1 fails");
 
     assert_eq!(world.play([Promote { full: false }, Restart, Wait(PAUSE)]).count(), 3);
-    let halted_by = world.status().basic.halted_by.unwrap();
+    let halted_by = world.status().halted_by.unwrap();
     assert!(matches!(&halted_by[..], [new] if OTHERS.contains(&new.as_str())), "{halted_by:?}");
     world.play([Label("n0", COST_CENTRE, true), Label("n0", COST_CENTRE, false)]);
-    assert_eq!(world.status().basic.halted_by.unwrap().len(), 2, "a second failure counts again");
+    assert_eq!(world.status().halted_by.unwrap().len(), 2, "a second failure counts again");
 }
 
 #[test]

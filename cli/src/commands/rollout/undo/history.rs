@@ -23,7 +23,7 @@ use jiff::SignedDuration;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
-    api::{FullClassStatus, Revision},
+    api::{ClassStatus, Revision},
     catalog::Catalog,
     names::UNFINISHED_ANNOTATION,
     rollout::{
@@ -59,7 +59,7 @@ pub(super) struct History<'a> {
     pub(super) stored: &'a [ControllerRevision],
     /// The class as it is. That revision is not stored if the class is not accepted, or not yet.
     pub(super) current: Revision,
-    status: FullClassStatus,
+    status: ClassStatus,
     /// The undos of this class that have left their marks.
     undos: Vec<PastUndo<'a>>,
     /// The state of each stored revision, by its number.
@@ -101,7 +101,7 @@ impl<'a> History<'a> {
             facts,
             stored,
             current: facts.classes.revision(class),
-            status: facts.classes.get(class).and_then(|class| FullClassStatus::of(&class)).unwrap_or_default(),
+            status: facts.classes.get(class).and_then(|class| ClassStatus::of(&class)).unwrap_or_default(),
             undos: facts.classes.all().into_iter().filter_map(|changed| PastUndo::of(changed, stored)).collect(),
             states: BTreeMap::new(),
         };

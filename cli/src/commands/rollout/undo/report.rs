@@ -9,7 +9,7 @@ use anyhow::Result;
 use jiff::{SignedDuration, Timestamp};
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
-    api::{ClassStatus, FullClassStatus, Revision},
+    api::{ClassStatus, Revision},
     catalog::{Catalog, is_suspended},
     rollout::promote_command,
     text::counted,
@@ -182,7 +182,7 @@ pub(super) fn changes(facts: &Facts, undo: &Undo<'_>) -> Vec<String> {
 }
 
 fn reaches_namespaces_of(undo: &Undo<'_>, class: &DynamicObject) -> bool {
-    let status = FullClassStatus::of(class).unwrap_or_default();
+    let status = ClassStatus::of(class).unwrap_or_default();
     let has_namespaces = status.namespaces.total > 0 || status.out_of_scope.is_some();
     let parts = undo.after.included_in(&class.name_any());
     has_namespaces && undo.changes.iter().any(|change| parts.contains(&change.name))
@@ -228,7 +228,7 @@ pub(super) fn advice<'a>(
         }
 
         let parts = undo.after.included_in(&name);
-        let status = FullClassStatus::of(&class).unwrap_or_default();
+        let status = ClassStatus::of(&class).unwrap_or_default();
         let revision = undo.after.revision(&name);
         if goes_in_steps(&class, &status, revision) {
             if is_paused(&class) {

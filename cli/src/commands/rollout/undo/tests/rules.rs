@@ -103,7 +103,7 @@ fn c47_c74_what_an_earlier_undone_revision_has_adopted_keeps_the_pace_and_the_st
         world.play([Edit(class, Adopting), Edit(class, Guarded(0)), UndoTo(class, 0)]);
         assert_eq!(world.count_policies(class), 2);
 
-        let mut all = vec![world.status().basic.conditions];
+        let mut all = vec![world.status().conditions];
         all.extend(world.operator.servers.values().map(|server| server.status().unwrap().conditions.clone()));
         let waiting: Vec<_> =
             all.iter().filter_map(|conditions| get_condition(conditions, "RemovalsWaiting")).collect();

@@ -8,7 +8,7 @@ use nsclass_histories::{
     server::Object,
 };
 use nsclass_shared::{
-    api::{FullClassStatus, Host, Promotion, Revision},
+    api::{ClassStatus, Host, Promotion, Revision},
     catalog::{Catalog, spec_of_revision},
     identity::{GroupKind, ObjectIdentity},
 };
@@ -222,8 +222,8 @@ impl World {
         self.operator.classes.objects[ONE].data["spec"].get("rollout").is_some()
     }
 
-    pub(super) fn status(&self) -> FullClassStatus {
-        FullClassStatus::of(&self.operator.classes.objects[ONE]).unwrap()
+    pub(super) fn status(&self) -> ClassStatus {
+        ClassStatus::of(&self.operator.classes.objects[ONE]).unwrap()
     }
 
     pub(super) fn spec(&self, class: &str) -> Value {

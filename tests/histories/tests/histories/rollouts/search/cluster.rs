@@ -12,7 +12,7 @@ use nsclass_histories::{
     operator::Operator,
     server::Server,
 };
-use nsclass_shared::api::{FullClassStatus, Host, Promotion, get_condition};
+use nsclass_shared::api::{ClassStatus, Host, Promotion, get_condition};
 use serde_json::{Value, json};
 
 use crate::rollouts::{OWNER, PAUSE, STAGE};
@@ -73,7 +73,7 @@ pub(super) struct Class {
     pub(super) version: u8,
     pub(super) is_paused: bool,
     pub(super) is_suspended: bool,
-    pub(super) status: FullClassStatus,
+    pub(super) status: ClassStatus,
     /// The command in the status that lets the rollout go on.
     pub(super) advice: Option<ClassChange>,
 }
@@ -297,7 +297,7 @@ impl Simulator {
         *self.numbers.entry(key).or_insert_with(|| {
             operator.servers = BTreeMap::from([("n0", Server::new("n0"))]);
             operator.unhealthy.clear();
-            let status = FullClassStatus::of(&object).unwrap_or_default();
+            let status = ClassStatus::of(&object).unwrap_or_default();
             self.classes.push(Class { operator, version, is_paused, is_suspended, status, advice });
             self.classes.len() - 1
         })
