@@ -103,7 +103,7 @@ impl ValueCheck {
                 let errors = SCHEMAS.check_rendered(item, manifest, &variables);
                 if errors.is_empty() { value_rules::check_object(item, manifest) } else { errors }
             }
-            Step::Replace { object, .. } if Host::of(&object.identity) == Some(Host::Namespace) => {
+            Step::Patch { object, .. } if Host::of(&object.identity) == Some(Host::Namespace) => {
                 let mut from_keys = class.check_security_levels(&variables);
                 from_keys.retain(|error| !wrong_default_levels(class, variables.namespace()).contains(error));
                 [from_keys, value_rules::check_class_labels(class)].concat()

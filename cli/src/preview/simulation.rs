@@ -245,7 +245,7 @@ impl<'a> Simulation<'a> {
             Step::Apply { object, .. } if foreign(object).is_some_and(|existing| existing.refused.is_some()) => {
                 foreign(object).and_then(|existing| existing.refused.clone()).unwrap_or(Outcome::Done)
             }
-            Step::Apply { object, .. } | Step::Replace { object, .. } => {
+            Step::Apply { object, .. } | Step::Replace { object, .. } | Step::Patch { object, .. } => {
                 let uid = self.recorded(&object.identity).map_or_else(|| "new".to_owned(), |live| live.uid);
                 Outcome::Applied { uid, fields: String::new(), extended: false }
             }
@@ -299,15 +299,13 @@ impl<'a> Simulation<'a> {
                 let change = if is_ours { Change::Updated } else { Change::Adopted };
                 Some((object, change(manifest.clone())))
             }
-            (Step::Replace { object, manifest, .. }, Outcome::Applied { .. })
-                if Host::of(&object.identity).is_some() =>
-            {
+            (Step::Patch { object, patch, .. }, Outcome::Applied { .. }) if Host::of(&object.identity).is_some() => {
                 if Host::of(&object.identity) == Some(Host::Namespace) {
                     let namespace = self.namespace.to_mut();
-                    set_keys(namespace.labels_mut(), &manifest["metadata"]["labels"]);
-                    set_keys(namespace.annotations_mut(), &manifest["metadata"]["annotations"]);
+                    set_keys(namespace.labels_mut(), &patch["metadata"]["labels"]);
+                    set_keys(namespace.annotations_mut(), &patch["metadata"]["annotations"]);
                 }
-                let change = if only_unlocks(manifest) { Change::Released } else { Change::Updated(manifest.clone()) };
+                let change = if only_unlocks(patch) { Change::Released } else { Change::Updated(patch.clone()) };
                 Some((object, change))
             }
             (Step::WriteBinding(_) | Step::RecordSuccess(_), Outcome::BindingWritten(binding)) => {

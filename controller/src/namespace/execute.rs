@@ -67,10 +67,6 @@ async fn send(context: &Context, name: &str, step: &Step, cause: Cause<'_>) -> O
     }
 
     let log = WriteLog { context, owner: name, step, cause };
-    if let Some((object, patch)) = step.as_patch() {
-        return merge(context, log, object, Value::clone(patch), Action::Update).await;
-    }
-
     match step {
         Step::AskPace { class } => ask_pace(context, name, class),
         Step::WriteBinding(binding) => record::write(context, binding).await,
@@ -92,6 +88,7 @@ async fn send(context: &Context, name: &str, step: &Step, cause: Cause<'_>) -> O
             apply::apply(context, log, object, manifest, precondition, *force).await
         }
         Step::Replace { object, uid, manifest } => content::replace(context, log, name, object, uid, manifest).await,
+        Step::Patch { object, patch, .. } => merge(context, log, object, Value::clone(patch), Action::Update).await,
         Step::Revoke { object, uid } => {
             let without_access = json!({ "metadata": { "uid": uid }, "subjects": null, "rules": null });
             merge(context, log, object, without_access, Action::Delete).await

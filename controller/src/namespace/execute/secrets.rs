@@ -14,7 +14,11 @@ const PREFIX_LENGTH: usize = 6;
 
 /// Cuts the message of a refusal where an admission policy or webhook begins to quote a value.
 pub(super) fn conceal(step: &Step, outcome: &mut Outcome) {
-    if let Step::Apply { manifest, .. } | Step::Replace { manifest, .. } | Step::Inspect { manifest, .. } = step {
+    if let Step::Apply { manifest, .. }
+    | Step::Replace { manifest, .. }
+    | Step::Patch { patch: manifest, .. }
+    | Step::Inspect { manifest, .. } = step
+    {
         conceal_in(manifest, outcome);
     }
 }

@@ -56,7 +56,7 @@ impl WriteLog<'_> {
 /// What a step does to its object. `None` for reads, and for the operator's own bookkeeping.
 fn describe<'a>(step: &Step, purpose: Purpose<'a>) -> Option<(Change<'a>, &'static str)> {
     Some(match step {
-        Step::Apply { .. } | Step::Replace { .. } => {
+        Step::Apply { .. } | Step::Replace { .. } | Step::Patch { .. } => {
             let creates = matches!(step, Step::Apply { precondition: Precondition::Absent, .. });
             match purpose {
                 Purpose::Repair(what) => (Change::Repaired(what), "drift repaired"),

@@ -73,9 +73,9 @@ impl Server {
                 Outcome::Inspected(Inspected { live: there.live(&object.identity), difference }.into())
             }
             Step::Apply { object, manifest, precondition, .. } => self.apply(&object.identity, manifest, precondition),
-            Step::Replace { object, uid, manifest } if step.as_patch().is_some() => {
+            Step::Patch { object, uid, patch } => {
                 self.change(&object.identity, uid, |server| {
-                    server.patch(&object.identity, manifest);
+                    server.patch(&object.identity, patch);
                     let account = &server.host(Host::ServiceAccount).unwrap().json;
                     assert_eq!(account["imagePullSecrets"][0]["name"], THEIRS, "an entry of others was lost");
                     // The controller gives the pass a patched host as it was stored.

@@ -245,25 +245,25 @@ impl Server {
     }
 
     async fn answer(&self, step: &Step, cause: Cause<'_>, shared: &RefCell<SharedByObject>) -> Option<Outcome> {
-        match (step, step.as_patch()) {
-            (Step::Apply { object, manifest, precondition, .. }, _)
+        match step {
+            Step::Apply { object, manifest, precondition, .. }
                 if !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null() =>
             {
                 self.apply_copy(object, precondition, shared).await
             }
-            (Step::Apply { object, manifest, precondition, force }, _) => {
+            Step::Apply { object, manifest, precondition, force } => {
                 let write = Write::new(&object.identity, manifest, precondition, *force, cause);
                 self.apply(object, manifest, write, shared).await
             }
             _ if step.object().is_some_and(|object| self.lacks_namespace_of(object)) => None,
-            (Step::Read(object), _) => Some(self.read(object).await),
-            (Step::Inspect { object, .. }, _) => match self.read(object).await {
+            Step::Read(object) => Some(self.read(object).await),
+            Step::Inspect { object, .. } => match self.read(object).await {
                 Outcome::Read(Some(live)) => Some(differs(*live)),
                 // The dry run of the write says so too, if the object is gone or may not be read.
                 _ => None,
             },
-            (_, Some((object, patch))) => Some(self.patch(object, patch).await),
-            (_, None) => None,
+            Step::Patch { object, patch, .. } => Some(self.patch(object, patch).await),
+            _ => None,
         }
     }
 

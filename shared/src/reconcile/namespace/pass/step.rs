@@ -70,8 +70,7 @@ pub enum Step {
         /// Whether to take over fields of other managers.
         force: bool,
     },
-    /// Make the object with this UID equal to the manifest, and remove everything else. A manifest without `kind` is a
-    /// merge patch, which replaces only the fields that it names.
+    /// Make the object with this UID equal to the manifest, and remove everything else.
     Replace {
         /// The object.
         object: ObjectRef,
@@ -79,6 +78,15 @@ pub enum Step {
         uid: String,
         /// The manifest.
         manifest: Arc<Value>,
+    },
+    /// Change only the fields that a merge patch names, in the object with this UID.
+    Patch {
+        /// The object.
+        object: ObjectRef,
+        /// The UID of the object.
+        uid: String,
+        /// The merge patch, with its preconditions.
+        patch: Arc<Value>,
     },
     /// Empty the role or role binding with this UID, so that it grants nothing.
     Revoke {
@@ -107,7 +115,7 @@ impl Step {
     /// A merge patch for the object with this UID.
     pub(crate) fn patch(object: ObjectRef, uid: &str, mut patch: Value) -> Self {
         patch["metadata"]["uid"] = uid.into();
-        Self::Replace { object, uid: uid.to_owned(), manifest: patch.into() }
+        Self::Patch { object, uid: uid.to_owned(), patch: patch.into() }
     }
 
     /// The object of the request. `None` for requests about the binding, the pace, or our finalizer or label on the
@@ -118,6 +126,7 @@ impl Step {
             | Self::Inspect { object, .. }
             | Self::Apply { object, .. }
             | Self::Replace { object, .. }
+            | Self::Patch { object, .. }
             | Self::Revoke { object, .. }
             | Self::Delete { object, .. }
             | Self::Disown { object, .. } => Some(object),
@@ -131,15 +140,8 @@ impl Step {
         match self {
             Self::Delete { .. } | Self::Disown { .. } | Self::Revoke { .. } => true,
             Self::MarkProtected { protected, .. } => !*protected,
-            _ => self.as_patch().is_some_and(|(_, patch)| patch.get("subjects").is_some()),
-        }
-    }
-
-    /// The object and the body, if this is a merge patch. The body has its preconditions.
-    pub fn as_patch(&self) -> Option<(&ObjectRef, &Arc<Value>)> {
-        match self {
-            Self::Replace { object, manifest, .. } if manifest["kind"].is_null() => Some((object, manifest)),
-            _ => None,
+            Self::Patch { patch, .. } => patch.get("subjects").is_some(),
+            _ => false,
         }
     }
 
@@ -157,7 +159,7 @@ impl Step {
             Self::Inspect { .. } => "inspect",
             Self::Apply { precondition: Precondition::Absent, .. } => "create",
             Self::Apply { .. } => "apply",
-            Self::Replace { .. } => "replace",
+            Self::Replace { .. } | Self::Patch { .. } => "replace",
             Self::Revoke { .. } => "revoke",
             Self::Delete { .. } => "delete",
             Self::Disown { .. } => "disown",
@@ -205,7 +207,7 @@ pub enum Outcome {
     Read(Option<Box<LiveObject>>),
     /// The result of the comparison.
     Inspected(Box<Inspected>),
-    /// The object was applied or replaced.
+    /// The object was applied, replaced or patched.
     Applied {
         /// The UID of the object.
         uid: String,
