@@ -27,7 +27,7 @@ use nsclass_shared::{
     kinds::Kinds,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
     reason::Reason,
-    reconcile::namespace::{Lookups, Situation, Subject, Version, Wanted},
+    reconcile::namespace::{Lookups, RuntimeFacts, Situation, Subject, Version, Wanted},
     scope::{Verdict, WatchedNamespace},
 };
 
@@ -232,11 +232,13 @@ impl<'a> Classes<'a> {
             has_suspects: false,
         };
         let Ok(wanted) = Wanted::of(&self.catalog, &self.history(), &environment.settings, subject);
-        let mut situation = wanted.situation(&environment.lookups(namespace), environment.now);
-        let ready = situation.observed.status().and_then(|status| get_condition(&status.conditions, conditions::READY));
+
+        let status = binding.and_then(|binding| binding.status.as_ref());
+        let ready = status.and_then(|status| get_condition(&status.conditions, conditions::READY));
         let unlicensed = ready.filter(|ready| ready.reason == Reason::LicenceRequired.as_str());
-        situation.observed.unlicensed = unlicensed.map(|ready| ready.message.clone());
-        situation
+        let runtime =
+            RuntimeFacts { unlicensed: unlicensed.map(|ready| ready.message.clone()), ..RuntimeFacts::default() };
+        wanted.situation(&environment.lookups(namespace), runtime, environment.now)
     }
 
     /// The reconciles of such a namespace, before their first step.

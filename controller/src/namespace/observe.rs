@@ -8,7 +8,7 @@ use jiff::{RoundMode, Timestamp, TimestampRound, Unit};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
 use nsclass_shared::{
-    reconcile::namespace::{Basis, Lookups, Situation, Subject, Wanted, damage},
+    reconcile::namespace::{Basis, Lookups, RuntimeFacts, Situation, Subject, Wanted, damage},
     scope::{Snapshot, Verdict},
 };
 use thiserror::Error;
@@ -96,29 +96,26 @@ pub(super) async fn observe(
     let inputs = classes
         .look_up((&to_render, wanted.reads_annotations()), wanted.has_deleted_class(), name, &context.kinds)
         .await?;
-    let mut situation = {
-        // Rendering must know which IP ranges the API server has refused in earlier reconciles.
-        let kinds = Refusing(inputs.lookups().kinds, context.retry_state.ranges(name));
-        wanted.with_labels(&inputs.labels).situation(&Lookups { kinds: &kinds, ..inputs.lookups() }, now())
-    };
-
-    // Add what the controller knows about the licence, lost objects and drift.
-    situation.unrecorded = context.drift.unrecorded.of(name, inventory);
-    let observed = &mut situation.observed;
-    let needs_licence = scope == Verdict::InScope && !observed.reserved;
-    observed.unlicensed = if needs_licence { why_unlicensed(context, basis) } else { None };
 
     // If the inventory is damaged or may be incomplete, search for the objects of the namespace by their labels.
-    if let Some(binding) = binding
-        && (damage(binding).is_some() || context.retry_state.needs_search(name))
-    {
-        observed.search = Some(recover::search(context, name, namespace.is_none()).await);
-    }
+    let needs_search =
+        binding.as_ref().is_some_and(|binding| damage(binding).is_some() || context.retry_state.needs_search(name));
+    let search = if needs_search { Some(recover::search(context, name, namespace.is_none()).await) } else { None };
 
-    observed.suspects = drift.suspects;
-    observed.contested = drift.contested;
-    observed.coverage = context.drift.coverage(inventory);
-    Ok(situation)
+    let needs_licence = scope == Verdict::InScope && !settings.is_reserved(name);
+    let runtime = RuntimeFacts {
+        suspects: drift.suspects,
+        contested: drift.contested,
+        coverage: context.drift.coverage(inventory),
+        search,
+        unlicensed: if needs_licence { why_unlicensed(context, basis) } else { None },
+        unrecorded: context.drift.unrecorded.of(name, inventory),
+    };
+
+    // Rendering must know which IP ranges the API server has refused in earlier reconciles.
+    let kinds = Refusing(inputs.lookups().kinds, context.retry_state.ranges(name));
+    let lookups = Lookups { kinds: &kinds, ..inputs.lookups() };
+    Ok(wanted.with_labels(&inputs.labels).situation(&lookups, runtime, now()))
 }
 
 /// Why the namespace must wait for a licence, or `None` if it does not have to wait.

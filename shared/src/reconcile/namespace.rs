@@ -47,7 +47,7 @@ pub use input::{
     rendering::{as_last_applied, rendering, short_hash},
     situation::Situation,
     version::{History, Lookups, Target, Version},
-    wanted::{Subject, Wanted, suspension},
+    wanted::{RuntimeFacts, Subject, Wanted, suspension},
 };
 pub(crate) use input::{
     rendering::marked,

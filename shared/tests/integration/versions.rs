@@ -37,7 +37,7 @@ impl Cluster for WrittenBindings {
 /// Reconciles the namespace `pay`, whose class does not exist, so that only the binding is written.
 fn written(binding: Value) -> Value {
     let binding: NamespaceClassBinding = serde_json::from_value(binding).unwrap();
-    let situation = Situation::from(Observed {
+    let situation = Situation::of_observed(Observed {
         now: Timestamp::UNIX_EPOCH,
         name: "pay".into(),
         instance: "default".into(),
@@ -58,6 +58,7 @@ fn written(binding: Value) -> Value {
         mark_protected: false,
         binding: Some(binding.into()),
         search: None,
+        unrecorded: Vec::new(),
         suspects: BTreeMap::new(),
         contested: BTreeMap::new(),
         coverage: Coverage::default(),

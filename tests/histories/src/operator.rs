@@ -29,8 +29,8 @@ use nsclass_shared::{
     reconcile::{
         class::{Awaited, Caches, ClassPass, KeptRevisions, Leader, status::FinalizerChange},
         namespace::{
-            Basis, Cluster, Confirmation, Desired, Lookups, ObjectRef, Outcome, Paces, Progress, Search, Situation,
-            Step, Subject, Suspect, Trial, Wanted, damage, reconcile,
+            Basis, Cluster, Confirmation, Desired, Lookups, ObjectRef, Outcome, Paces, Progress, RuntimeFacts, Search,
+            Situation, Step, Subject, Suspect, Trial, Wanted, damage, reconcile,
         },
     },
     rollout::history::RolloutHistory,
@@ -302,17 +302,16 @@ impl Operator {
         let (sources, annotations) =
             (&self.sources(), &namespace.as_ref().map(ResourceExt::annotations).cloned().unwrap_or_default());
         let lookups = Lookups { kinds: &kinds, sources, annotations, definition_is_going: false };
-        let mut situation = wanted.situation(&lookups, self.now);
-        situation.observed.suspects = suspects;
-        situation.unrecorded = marked().map(|it| it.0).filter(|it| server.entry(it).is_none()).map(reference).collect();
+        let unrecorded = marked().map(|it| it.0).filter(|it| server.entry(it).is_none()).map(reference).collect();
+        let mut runtime = RuntimeFacts { suspects, unrecorded, ..RuntimeFacts::default() };
         if is_search_due || binding.is_some_and(|binding| damage(binding).is_some()) {
             let of_others = self.servers.values().filter(|it| it.name != name).flat_map(|it| &it.objects);
             let found = marked()
                 .chain(of_others.filter(|(identity, _)| is_in(identity, name)))
                 .map(|(identity, object)| (reference(identity), object.live(identity)));
-            situation.observed.search = Some(Search::Found(found.collect()));
+            runtime.search = Some(Search::Found(found.collect()));
         }
-        situation
+        wanted.situation(&lookups, runtime, self.now)
     }
 }
 

@@ -16,7 +16,7 @@ use nsclass_shared::{
     reason::Reason,
     reconcile::namespace::{
         ClassState, Cluster, Confirmation, Coverage, Desired, Held, Intent, NamespaceFacts, NamespaceState, Observed,
-        Outcome, Progress, Refusal, Rendering, Requeue, Step, Suspect, Waiting, intent, marks, reconcile,
+        Outcome, Progress, Refusal, Rendering, Requeue, Situation, Step, Suspect, Waiting, intent, marks, reconcile,
     },
     scope::Verdict,
 };
@@ -341,6 +341,7 @@ impl World {
             suspended: None,
             unlicensed: None,
             search: None,
+            unrecorded: Vec::new(),
             namespace_finalizer: NamespaceFinalizer::WhenOwed,
             mark_protected: true,
             requested,
@@ -373,7 +374,7 @@ impl World {
         observed: Observed,
         answer: impl FnMut(&mut Self, usize, &Step) -> Option<Outcome>,
     ) -> Option<Progress> {
-        at_once(reconcile(&mut Scripted { world: self, sent: 0, answer }, &observed.into()))
+        at_once(reconcile(&mut Scripted { world: self, sent: 0, answer }, &Situation::of_observed(observed)))
     }
 
     /// Runs one pass for at most `after` steps. With `lose_answer`, the response to the last one is lost, and the pass goes on.

@@ -56,7 +56,7 @@ impl PassResult<'_> {
         let is_held =
             matches!(intent, Intent::Hold(..)) || intent.rendering().is_some_and(|class| class.partial.is_some());
         if is_held && situation.observed.allows_writes(intent) {
-            let seen = situation.unrecorded.iter().map(|object| &object.identity);
+            let seen = situation.observed.unrecorded.iter().map(|object| &object.identity);
             return seen
                 .filter(|object| records.object(object).is_none() && !situation.exceptions.covers_object(object))
                 .collect();

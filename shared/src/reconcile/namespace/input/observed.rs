@@ -65,6 +65,8 @@ pub struct Observed {
     pub protected: Vec<Desired>,
     /// Objects that were found by our labels, if the inventory can be incomplete (class.md C45).
     pub search: Option<Search>,
+    /// Objects with our marks that were not in the inventory when a watch saw them.
+    pub unrecorded: Vec<ObjectRef>,
 }
 
 /// An object to compare with the live one.

@@ -15,7 +15,7 @@ use crate::{
     api::{BindingStatus, FieldId},
     catalog::Successor,
     identity::ObjectIdentity,
-    reconcile::namespace::{ClassState, Exceptions, Intent, NamespaceState, ObjectRef, Observed, Rendering},
+    reconcile::namespace::{ClassState, Exceptions, Intent, NamespaceState, Observed, Rendering},
 };
 use edit::Edit;
 use elsewhere::Elsewhere;
@@ -33,8 +33,6 @@ pub struct Situation {
     pub spared: BTreeSet<ObjectIdentity>,
     /// The same for fields.
     pub spared_fields: BTreeSet<FieldId>,
-    /// Objects with our marks that were not in the inventory when a watch saw them.
-    pub unrecorded: Vec<ObjectRef>,
     /// Whether its first grants wait for its guardrails (class.md C79).
     pub guardrails_first: bool,
     /// The objects that the class does not manage here (class.md C77).
@@ -46,13 +44,14 @@ pub struct Situation {
     pub(crate) switch: Switch,
 }
 
-impl From<Observed> for Situation {
-    fn from(observed: Observed) -> Self {
+impl Situation {
+    /// The situation of a namespace whose classes are not looked up, so that nothing follows from them. The tests of
+    /// single passes begin with it.
+    pub fn of_observed(observed: Observed) -> Self {
         Self {
             observed,
             spared: BTreeSet::new(),
             spared_fields: BTreeSet::new(),
-            unrecorded: Vec::new(),
             guardrails_first: false,
             exceptions: Exceptions::default(),
             keys: Keys::default(),
@@ -62,9 +61,7 @@ impl From<Observed> for Situation {
             switch: Switch::default(),
         }
     }
-}
 
-impl Situation {
     /// The successor that the objects of a deleted class wait for.
     pub(crate) fn awaited_successor(&self) -> Option<&Successor> {
         self.switch.successor.as_ref().filter(|successor| successor.is_usable || !self.observed.unpaced)

@@ -7,10 +7,7 @@
 //! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A
 //! new feature of classes is an input here, and an event of the histories in `tests/histories`.
 
-use std::{
-    collections::BTreeMap,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -34,10 +31,11 @@ use crate::{
     catalog::{Catalog, Successor, class_of, is_deselected, is_suspended, successor},
     class::{CompiledClass, inputs::BadValue, rank::Rank, template::Variable},
     config::Settings,
+    identity::ObjectIdentity,
     names::EXCEPT_ANNOTATION,
     reconcile::namespace::{
-        ClassState, Coverage, Exceptions, NamespaceFacts, NamespaceState, Observed, Rendering, Situation, Suspended,
-        Waiting, allows_removals,
+        ClassState, Coverage, Exceptions, NamespaceFacts, NamespaceState, ObjectRef, Observed, Rendering, Search,
+        Situation, Suspect, Suspended, Waiting, allows_removals,
     },
     scope::{Verdict, WatchedNamespace},
     text::first_few,
@@ -56,6 +54,24 @@ pub struct Subject<'a> {
     pub binding: Option<&'a Arc<NamespaceClassBinding>>,
     /// Whether some of its objects may need a repair.
     pub has_suspects: bool,
+}
+
+/// What only the running controller knows about a namespace: from its watches, its searches and the licence. The
+/// default means that nothing was seen.
+#[derive(Clone, Debug, Default)]
+pub struct RuntimeFacts {
+    /// See [`Observed::suspects`].
+    pub suspects: BTreeMap<ObjectIdentity, Suspect>,
+    /// See [`Observed::contested`].
+    pub contested: BTreeMap<ObjectIdentity, String>,
+    /// See [`Observed::coverage`].
+    pub coverage: Coverage,
+    /// See [`Observed::search`].
+    pub search: Option<Search>,
+    /// See [`Observed::unlicensed`].
+    pub unlicensed: Option<String>,
+    /// See [`Observed::unrecorded`].
+    pub unrecorded: Vec<ObjectRef>,
 }
 
 /// The versions of classes that count for a namespace.
@@ -170,8 +186,8 @@ impl<'a> Wanted<'a> {
             || self.requested.as_ref().is_some_and(|(_, version)| version.is_deleting())
     }
 
-    /// The input of a pass. The caller adds what only it knows: drift, refusals, and the licence.
-    pub fn situation(&self, lookups: &Lookups<'_>, now: Timestamp) -> Situation {
+    /// The input of a pass.
+    pub fn situation(&self, lookups: &Lookups<'_>, runtime: RuntimeFacts, now: Timestamp) -> Situation {
         let Self { catalog, settings, subject, target, .. } = *self;
         let latest = self.latest();
         let requested = self.render_requested(lookups, latest.as_deref());
@@ -190,7 +206,7 @@ impl<'a> Wanted<'a> {
         let exceptions = self.exceptions(lookups);
         let status = subject.binding.and_then(|binding| binding.status.as_ref());
         let state = requested.state.map(|(name, state)| (name, exceptions.taken_out_of(state, status)));
-        let observed = self.observed(state, own_revision, lookups, now);
+        let observed = self.observed(state, own_revision, lookups, runtime, now);
 
         let class = applied_class.or(own_revision.map(|own| &*own.class));
         let managed = subject.namespace.zip(target).map(|(namespace, target)| Managed {
@@ -208,7 +224,6 @@ impl<'a> Wanted<'a> {
         Situation {
             spared: leftovers.spared,
             spared_fields: leftovers.spared_fields,
-            unrecorded: Vec::new(),
             guardrails_first: exceptions.is_claimed || settings.config.controller.guardrails_first,
             items: Items {
                 facts: item_facts.unwrap_or_default(),
@@ -256,6 +271,7 @@ impl<'a> Wanted<'a> {
         requested: Option<(String, ClassState)>,
         own_revision: Option<&OwnRevision>,
         lookups: &Lookups<'_>,
+        runtime: RuntimeFacts,
         now: Timestamp,
     ) -> Observed {
         let Self { catalog, settings, subject, target, .. } = *self;
@@ -276,20 +292,21 @@ impl<'a> Wanted<'a> {
             reserved: settings.is_reserved(subject.name),
             requested,
             bound: self.former_class.as_ref().map(|state| lookups.unless_definition_goes(state)),
-            unlicensed: None,
+            unlicensed: runtime.unlicensed,
             suspended: subject
                 .namespace
                 .and_then(|namespace| suspension(catalog, namespace, subject.binding.map(Arc::as_ref))),
             namespace_finalizer: settings.config.controller.namespace_finalizer,
             mark_protected: settings.config.controller.mark_protected,
             binding: subject.binding.cloned(),
-            suspects: BTreeMap::new(),
-            contested: BTreeMap::new(),
-            coverage: Coverage::default(),
+            suspects: runtime.suspects,
+            contested: runtime.contested,
+            coverage: runtime.coverage,
             unpaced: subject.namespace.is_some_and(|namespace| allows_removals(namespace.annotations(), now))
                 || losing_class.is_some_and(|class| allows_removals(class.annotations(), now)),
             protected: last_applied,
-            search: None,
+            search: runtime.search,
+            unrecorded: runtime.unrecorded,
         }
     }
 

@@ -68,7 +68,7 @@ fn of_lost_binding<'s>(situation: &'s Situation, intent: &Intent) -> Vec<&'s Obj
     }
     let is_lost = |object: &&ObjectRef| {
         let lacks_record = situation.observed.binding.is_none()
-            || situation.unrecorded.iter().any(|seen| seen.identity == object.identity);
+            || situation.observed.unrecorded.iter().any(|seen| seen.identity == object.identity);
         lacks_record && !situation.exceptions.covers_object(&object.identity)
     };
     situation.items.facts.failed_access.iter().filter(is_lost).collect()
@@ -132,7 +132,14 @@ fn unrecorded(situation: &Situation, intent: &Intent) -> Vec<ObjectRef> {
             || rendering.has(object)
             || rendering.waiting.iter().any(|item| item.is_named(object))
     };
-    situation.unrecorded.iter().filter(|object| !is_known(&object.identity)).take(MAX_UNRECORDED).cloned().collect()
+    situation
+        .observed
+        .unrecorded
+        .iter()
+        .filter(|object| !is_known(&object.identity))
+        .take(MAX_UNRECORDED)
+        .cloned()
+        .collect()
 }
 
 /// Why the class, or items of it, cannot be applied.

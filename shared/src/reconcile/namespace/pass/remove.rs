@@ -102,7 +102,7 @@ fn unrecorded_exceptions<C>(pass: &Pass<'_, C>) -> Vec<ObjectRecord> {
     }
 
     let mut restored = Vec::new();
-    for object in &situation.unrecorded {
+    for object in &situation.observed.unrecorded {
         if situation.exceptions.covers_object(&object.identity) {
             let mut record = ObjectRecord::new(object, &situation.observed.name);
             record.lifecycle.is_exception = true;
