@@ -36,7 +36,7 @@ pub struct Metadata<'a> {
     pub annotations: Annotations,
     /// Whether the object has our finalizer.
     #[serde(rename = "finalizers", default, deserialize_with = "has_our_finalizer")]
-    pub protected: bool,
+    pub has_finalizer: bool,
     /// The JSON text of the owners.
     #[serde(borrow, rename = "ownerReferences", default, deserialize_with = "raw_json")]
     pub owners: Option<&'a str>,

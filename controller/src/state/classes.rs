@@ -25,7 +25,7 @@ use nsclass_shared::{
     runtime::{Scopes, ServedKinds},
     scope::Selector,
 };
-pub use nsclass_shared::{catalog::has_finalizer as is_protected, reconcile::namespace::Target};
+pub use nsclass_shared::{catalog::has_finalizer, reconcile::namespace::Target};
 use serde_json::Value;
 
 use super::{revisions::Revisions, sources::Sources};

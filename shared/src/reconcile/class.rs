@@ -161,7 +161,7 @@ impl<'a> ClassPass<'a> {
         let facts = FinalizerFacts {
             deleting,
             withdrawn: deleting && definition_is_going,
-            protected: has_finalizer(self.class),
+            has_finalizer: has_finalizer(self.class),
             requested,
             requested_elsewhere,
             bound,

@@ -63,7 +63,7 @@ fn written(binding: Value) -> Value {
         contested: BTreeMap::new(),
         coverage: Coverage::default(),
         unpaced: false,
-        protected: Vec::new(),
+        last_applied: Vec::new(),
     });
 
     let mut bindings = WrittenBindings::default();

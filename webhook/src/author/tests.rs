@@ -54,7 +54,7 @@ fn verdict(allowed: bool) -> (StatusCode, Value) {
 /// The permissions that are required to create a class with these items.
 fn creating(items: &[Value]) -> Vec<Needed> {
     let class = ReadClass::of_value("std", json!({ "resources": items }));
-    needed(None, Some(&State { class, suspended: false, protected: false, owners: None, removals_until: Ok(None) }))
+    needed(None, Some(&State { class, suspended: false, has_finalizer: false, owners: None, removals_until: Ok(None) }))
 }
 
 fn item(api_version: &str, kind: &str, rest: &Value) -> Value {

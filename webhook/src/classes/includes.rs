@@ -187,7 +187,7 @@ mod tests {
 
     fn base(includes: &[&str], suspended: bool) -> State<'static> {
         let class = ReadClass::of_value("base", json!({ "includes": includes }));
-        State { class, suspended, protected: true, owners: None, removals_until: Ok(None) }
+        State { class, suspended, has_finalizer: true, owners: None, removals_until: Ok(None) }
     }
 
     fn graph() -> Graph {

@@ -76,7 +76,7 @@ pub(super) fn check(request: &Request<'_>, old: Option<&State<'_>>, new: &State<
     let [before, after] = [request.old_object, request.object].map(|object| Written::parse(object.map(RawValue::get)));
     let mut findings = dropped_nulls(&before, &after);
     // A backup has the annotation too, and a refusal would leave the namespaces without their class.
-    let is_restore = old.is_none() && new.protected;
+    let is_restore = old.is_none() && new.has_finalizer;
     if is_restore {
         for finding in &mut findings {
             finding.severity = Severity::Warning;

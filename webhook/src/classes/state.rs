@@ -48,10 +48,10 @@ pub(super) fn of<'a>(object: ReviewedObject<'a>, name: &str) -> State<'a> {
 }
 
 fn from_parts<'a>(class: Result<ReadClass<'a>, Unreadable>, metadata: Metadata<'a>) -> State<'a> {
-    let Metadata { annotations, protected, owners, .. } = metadata;
+    let Metadata { annotations, has_finalizer, owners, .. } = metadata;
     let Annotations { suspend, allow_removals, .. } = annotations;
     let removals_until = allow_removals.map(|text| text.parse()).transpose();
-    State { class, suspended: suspend.as_deref() == Some("true"), protected, owners, removals_until }
+    State { class, suspended: suspend.as_deref() == Some("true"), has_finalizer, owners, removals_until }
 }
 
 /// The finding about a spec that cannot be decoded.
@@ -85,7 +85,7 @@ mod tests {
                 allow_removals: Some("x".to_owned()),
                 undo: None,
             },
-            protected: true,
+            has_finalizer: true,
             owners: Some("[1]"),
             ..Metadata::default()
         };

@@ -195,7 +195,7 @@ fn c122_a_changed_default_needs_the_rights_of_all_that_depends_on_it() {
         State {
             class: ReadClass::of_value("team", spec),
             suspended: false,
-            protected: true,
+            has_finalizer: true,
             owners: None,
             removals_until: Ok(None),
         }

@@ -42,7 +42,7 @@ pub struct State<'t> {
     /// Whether the class is suspended, so that nothing is repaired (class.md C39).
     pub suspended: bool,
     /// Whether the class has our finalizer, without which nothing is repaired (class.md C03).
-    pub protected: bool,
+    pub has_finalizer: bool,
     /// The JSON text of `ownerReferences`. The garbage collector deletes the class when none of these owners exists.
     pub owners: Option<&'t str>,
     /// Until when removals are not slowed down, if `nsclass allow-removals` set a time.
@@ -60,7 +60,7 @@ impl<'t> State<'t> {
 
     /// Everything except the items that decides how objects are managed.
     fn management(&self) -> (Option<ClassSpec>, bool, bool) {
-        (self.class.as_ref().ok().map(|class| class.settings().clone()), self.suspended, self.protected)
+        (self.class.as_ref().ok().map(|class| class.settings().clone()), self.suspended, self.has_finalizer)
     }
 
     fn removals_until(&self) -> Option<Timestamp> {

@@ -18,7 +18,7 @@ fn with(items: &[Value], settings: &Value) -> State<'static> {
     let mut spec = settings.clone();
     spec["resources"] = json!(items);
     let class = ReadClass::of_value("standard", spec);
-    State { class, suspended: false, protected: true, owners: None, removals_until: Ok(None) }
+    State { class, suspended: false, has_finalizer: true, owners: None, removals_until: Ok(None) }
 }
 
 /// `verb kind/name <- items` on each line.
@@ -176,7 +176,7 @@ fn a01_changing_how_objects_are_managed_requires_permission_to_change_them() {
     ];
     let mut changes: Vec<_> = settings.iter().map(|settings| with(&items, settings)).collect();
     changes.push(State { suspended: true, ..old.clone() });
-    changes.push(State { protected: false, ..old.clone() });
+    changes.push(State { has_finalizer: false, ..old.clone() });
     for new in changes {
         for (old, new) in [(&old, &new), (&new, &old)] {
             assert_eq!(

@@ -261,7 +261,7 @@ pub struct FinalizerFacts {
     /// Its CRD is being deleted. Nobody chose to delete this class, so its objects are kept (class.md C03).
     pub withdrawn: bool,
     /// It has our finalizer.
-    pub protected: bool,
+    pub has_finalizer: bool,
     /// A managed namespace requests it.
     pub requested: bool,
     /// A namespace outside our scope requests it. Another instance can manage that namespace and need the finalizer.
@@ -285,7 +285,7 @@ impl FinalizerFacts {
     /// A class has the finalizer while it is in use or about to be used (class.md C03).
     pub fn change(self) -> FinalizerChange {
         let wanted = !self.withdrawn && (self.bound || (self.requested && !self.deleting));
-        match (self.protected, wanted) {
+        match (self.has_finalizer, wanted) {
             // The API server does not allow adding a finalizer to an object that is being deleted.
             (false, true) if !self.deleting => FinalizerChange::Protect,
             (true, false) if self.deleting || !self.requested_elsewhere => FinalizerChange::Release,
@@ -408,9 +408,9 @@ mod tests {
 
     #[test]
     fn c03_a_bound_class_is_protected_and_an_unused_one_is_not() {
-        let facts = |deleting, protected, requested, bound| {
+        let facts = |deleting, has_finalizer, requested, bound| {
             let requested_elsewhere = false;
-            FinalizerFacts { deleting, withdrawn: false, protected, requested, requested_elsewhere, bound }.change()
+            FinalizerFacts { deleting, withdrawn: false, has_finalizer, requested, requested_elsewhere, bound }.change()
         };
         assert_eq!(facts(false, false, true, false), FinalizerChange::Protect);
         assert_eq!(facts(false, false, false, true), FinalizerChange::Protect);
@@ -421,7 +421,7 @@ mod tests {
         let withdrawn = FinalizerFacts {
             deleting: true,
             withdrawn: true,
-            protected: true,
+            has_finalizer: true,
             requested: true,
             requested_elsewhere: true,
             bound: true,
@@ -431,10 +431,10 @@ mod tests {
 
     #[test]
     fn s35_two_instances_do_not_fight_over_the_finalizer_of_a_class_that_one_of_them_needs() {
-        let elsewhere = |deleting, protected| FinalizerFacts {
+        let elsewhere = |deleting, has_finalizer| FinalizerFacts {
             deleting,
             withdrawn: false,
-            protected,
+            has_finalizer,
             requested: false,
             requested_elsewhere: true,
             bound: false,

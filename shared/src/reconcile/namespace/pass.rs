@@ -146,7 +146,7 @@ pub(crate) async fn run(
     progress: &mut Progress,
     is_confirmed: bool,
 ) -> Option<Box<Situation>> {
-    if matches!(progress.intent, Intent::Nothing | Intent::OtherInstance(_) | Intent::AwaitProtection) {
+    if matches!(progress.intent, Intent::Nothing | Intent::OtherInstance(_) | Intent::AwaitsClass) {
         return None;
     }
     let has_label = matches!(&situation.observed.namespace, NamespaceState::Present(namespace) if namespace.protected);

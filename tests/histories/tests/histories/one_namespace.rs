@@ -351,7 +351,7 @@ impl World {
             contested: BTreeMap::new(),
             coverage: Coverage::default(),
             unpaced: false,
-            protected: Vec::new(),
+            last_applied: Vec::new(),
         }
     }
 
@@ -473,7 +473,7 @@ impl World {
         let bound = self.server.known_binding().and_then(|b| CLASSES.iter().position(|c| *c == b.spec.class_name));
         let uid = self.namespace_uid();
         if let Some(ClassState::Accepted(_, rendering)) = bound.map(|i| self.class_state(i, uid)) {
-            observed.protected.clone_from(&rendering.desired);
+            observed.last_applied.clone_from(&rendering.desired);
         }
         self.pass(observed, |world, _, step| Some(world.execute(step)));
     }

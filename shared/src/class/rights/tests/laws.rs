@@ -45,9 +45,9 @@ fn state() -> impl Strategy<Value = Option<State<'static>>> {
     let handling = (any::<bool>(), any::<bool>(), owners, until);
     let alternative = ("[ab]", "edit|view").prop_map(|(key, role)| grant_when(&key, &role));
     proptest::option::of((vec(prop_oneof![item(), alternative], 0..5), settings, handling).prop_map(
-        |(items, settings, (suspended, protected, owners, until))| State {
+        |(items, settings, (suspended, has_finalizer, owners, until))| State {
             suspended,
-            protected,
+            has_finalizer,
             owners,
             removals_until: Ok(until),
             ..with(&items, &settings)
@@ -95,7 +95,7 @@ proptest! {
         }
         let Some((old, new)) = old.zip(new) else { return Ok(()) };
         let spec = |state: &State<'_>| state.class.as_ref().unwrap().settings().clone();
-        if spec(&old) != spec(&new) || (old.suspended, old.protected) != (new.suspended, new.protected) {
+        if spec(&old) != spec(&new) || (old.suspended, old.has_finalizer) != (new.suspended, new.has_finalizer) {
             for kept in &after {
                 prop_assert!(["create", "patch", "delete"].iter().all(|verb| takes(verb, kept)), "{kept:?}: {taken:?}");
             }

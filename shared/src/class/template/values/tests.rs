@@ -90,7 +90,7 @@ fn with_role(values: &Value, role: &str) -> ReadClass<'static> {
 fn a01_c28_an_edit_of_a_value_needs_the_rights_for_what_uses_it() {
     let state = |role: &str, region: &str| {
         let class = Ok(with_role(&json!({ "role": role, "region": region }), "{{ .Values.role }}"));
-        State { class, suspended: false, protected: true, owners: None, removals_until: Ok(None) }
+        State { class, suspended: false, has_finalizer: true, owners: None, removals_until: Ok(None) }
     };
     let of_role = needed(Some(&state("view", "north")), Some(&state("cluster-admin", "north")));
     let bind = of_role.iter().find(|needed| needed.right.verb == Verb::Bind).unwrap();

@@ -41,7 +41,7 @@ pub enum Intent {
     /// The class cannot be applied. Keep the objects, repair them to what was applied last, and report the reason.
     Hold(NamespaceFacts, Reason, String),
     /// Wait for the reconcile of the class.
-    AwaitProtection,
+    AwaitsClass,
     /// Apply the class.
     Converge(Box<Convergence>),
 }
@@ -193,7 +193,7 @@ pub fn intent(observed: &Observed) -> Intent {
             rendering: rendering.clone(),
             departing: departing_rule(observed, observed.status()),
         })),
-        (Some((_, ClassState::Unprotected)), None) => Intent::AwaitProtection,
+        (Some((_, ClassState::AwaitsClass)), None) => Intent::AwaitsClass,
         _ => leave_or_hold(observed, namespace),
     }
 }
@@ -310,7 +310,7 @@ impl ClassState {
     pub fn facts(&self) -> Option<&ClassFacts> {
         match self {
             Self::Deleting(facts) | Self::Accepted(facts, _) => Some(facts),
-            Self::Invalid(_) | Self::Absent | Self::Unprotected => None,
+            Self::Invalid(_) | Self::Absent | Self::AwaitsClass => None,
         }
     }
 }

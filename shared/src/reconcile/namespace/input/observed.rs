@@ -60,9 +60,8 @@ pub struct Observed {
     /// Whether removals are currently not slowed down (class.md C47).
     pub unpaced: bool,
     /// The objects [as they were last applied](crate::reconcile::namespace::as_last_applied). While no class can be applied, they are
-    /// still repaired, if their manifest has the hash in the inventory. This has nothing to do with the label
-    /// `nsclass.io/protected`.
-    pub protected: Vec<Desired>,
+    /// still repaired, if their manifest has the hash in the inventory.
+    pub last_applied: Vec<Desired>,
     /// Objects that were found by our labels, if the inventory can be incomplete (class.md C45).
     pub search: Option<Search>,
     /// Objects with our marks that were not in the inventory when a watch saw them.
@@ -151,7 +150,7 @@ pub enum ClassState {
     Invalid(String),
     /// It waits for the reconcile of the class: for our finalizer, without which it could be deleted while it is being
     /// applied, for the state of its rollout, or to learn whether it lets the namespace go.
-    Unprotected,
+    AwaitsClass,
     /// It is accepted and rendered for this namespace.
     Accepted(ClassFacts, Arc<Rendering>),
 }

@@ -101,7 +101,7 @@ impl Version {
 
         Ok(match version {
             Self::Whole(..) | Self::Guardrails(..) if !has_finalizer(&object) => {
-                Self::Unusable(ClassState::Unprotected)
+                Self::Unusable(ClassState::AwaitsClass)
             }
             version => version,
         })
@@ -252,7 +252,7 @@ impl<E> RevisionChoice<'_, '_, E> {
             return Ok(Version::Whole(facts, class));
         }
         if self.applied_revision.is_none() && catalog.is_starting(self.object) {
-            return Ok(Version::Unusable(ClassState::Unprotected));
+            return Ok(Version::Unusable(ClassState::AwaitsClass));
         }
 
         let due_revision = self.due_revision(&self.rollout_state()).unwrap_or(self.latest.revision);

@@ -254,7 +254,7 @@ impl<'a> Wanted<'a> {
 
         if self.is_about_to_leave(name, version, lookups) {
             // This state makes the namespace wait for the reconcile of its class.
-            let state = Some(((*name).to_owned(), ClassState::Unprotected));
+            let state = Some(((*name).to_owned(), ClassState::AwaitsClass));
             return RequestedClass { state, bad_values, ..RequestedClass::default() };
         }
 
@@ -304,7 +304,7 @@ impl<'a> Wanted<'a> {
             coverage: runtime.coverage,
             unpaced: subject.namespace.is_some_and(|namespace| allows_removals(namespace.annotations(), now))
                 || losing_class.is_some_and(|class| allows_removals(class.annotations(), now)),
-            protected: last_applied,
+            last_applied,
             search: runtime.search,
             unrecorded: runtime.unrecorded,
         }

@@ -72,7 +72,7 @@ impl Paces {
     pub fn reconciled(&mut self, namespace: &str, pass: &Progress) -> Option<String> {
         // A pass that broke off, or that waits for the finalizer of its class, has not found out whether the namespace
         // still waits.
-        let has_decided = pass.has_ended() && !matches!(pass.intent(), Intent::AwaitProtection);
+        let has_decided = pass.has_ended() && !matches!(pass.intent(), Intent::AwaitsClass);
         if pass.waits_for_turn() || (!has_decided && self.turn_of(namespace).is_some()) {
             return None;
         }

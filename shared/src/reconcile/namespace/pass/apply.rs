@@ -124,9 +124,11 @@ fn candidates<'a, C>(pass: &Pass<'a, C>) -> ApplyCandidates<'a> {
                 Some(own) => own.desired.iter().chain(items.updated(own)).chain(items.limited()).collect(),
                 None => Vec::new(),
             };
-            // `observed.protected` has the objects of any kind as they were last applied. It is unrelated to the label
-            // `nsclass.io/protected`.
-            ApplyCandidates { desired: Vec::new(), following_keys, last_applied: observed.protected.iter().collect() }
+            ApplyCandidates {
+                desired: Vec::new(),
+                following_keys,
+                last_applied: observed.last_applied.iter().collect(),
+            }
         }
         _ => ApplyCandidates::default(),
     }
