@@ -250,7 +250,7 @@ impl World {
             self.inputs.remove(name);
         }
         let is_delayed =
-            matches!(pass.intent(), Intent::Depart(_, departure) if departure.gone.at.0 > self.operator.now);
+            matches!(pass.intent(), Intent::LeaveLater(_, departure) if departure.gone.at.0 > self.operator.now);
         self.waits.insert(name, pass.waits_for_turn() || is_delayed);
         let mut laws = std::mem::take(&mut self.laws);
         laws.check_reconcile(self, name, &pass);

@@ -410,7 +410,7 @@ impl World {
 
     fn run(&mut self, observed: Observed) -> Vec<Step> {
         let (mut steps, mut applied) = (vec![], BTreeSet::new());
-        let leaves = matches!(intent(&observed), Intent::Leave(..));
+        let leaves = matches!(intent(&observed), Intent::LeaveNow(..));
         let pass = self.pass(observed, |world, _, step| {
             if let Step::Apply { object, .. } = step {
                 applied.insert(object.identity.clone());

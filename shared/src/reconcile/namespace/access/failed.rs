@@ -18,7 +18,7 @@ impl Situation {
     /// What names the subjects: the class, or else the revision that the namespace has.
     pub(crate) fn access<'s>(&'s self, intent: &'s Intent) -> Option<&'s Rendering> {
         match intent {
-            Intent::Hold(..) | Intent::Depart(..) if self.observed.allows_writes(intent) => {
+            Intent::Hold(..) | Intent::LeaveLater(..) if self.observed.allows_writes(intent) => {
                 self.switch.own_access.as_deref()
             }
             _ => intent.rendering(),

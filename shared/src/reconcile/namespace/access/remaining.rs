@@ -88,7 +88,7 @@ impl PassResult<'_> {
                 }
                 self.holders.get(object).map_or(Some(Excess::Unknown), Holders::excess)
             }
-            Fate::Keep if situation.observed.allows_writes(intent) && !matches!(intent, Intent::Leave(..)) => {
+            Fate::Keep if situation.observed.allows_writes(intent) && !matches!(intent, Intent::LeaveNow(..)) => {
                 match self.holders.get(object) {
                     Some(holders) => holders.excess(),
                     None if !record.lost.is_empty() => Some(Excess::Elements(record.lost.clone())),

@@ -200,7 +200,7 @@ impl ObjectRecord {
     /// Whether the namespace is leaving its class, and keeps this object. A user who takes a namespace out of a class
     /// often removes its keys too, and `Orphan` promises that this changes nothing.
     pub(crate) fn leaves_as_it_is(&self, situation: &Situation, intent: &Intent) -> bool {
-        matches!(intent, Intent::Depart(_, departure) if self.is_orphaned(situation, departure.on_delete))
+        matches!(intent, Intent::LeaveLater(_, departure) if self.is_orphaned(situation, departure.on_delete))
     }
 
     fn is_orphaned(&self, situation: &Situation, of_class: OnDelete) -> bool {

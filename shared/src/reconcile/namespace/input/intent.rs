@@ -25,7 +25,7 @@ pub enum Intent {
     /// Release the binding of a namespace that left the scope, and keep its objects.
     OutOfScope(NamespaceFacts),
     /// Take over a binding without an instance, because the namespace is in our scope.
-    Adopt(NamespaceFacts),
+    TakeOverBinding(NamespaceFacts),
     /// The namespace is gone. Delete its objects outside it, then the binding.
     Collect,
     /// The namespace is being deleted. Delete its objects outside it and remove our finalizer; create and repair
@@ -34,10 +34,10 @@ pub enum Intent {
     /// The namespace was deleted and recreated. Delete the outside objects of the previous one first.
     Renew(NamespaceFacts),
     /// Leave the class now: delete or release all objects, then delete the binding.
-    Leave(NamespaceFacts, Departure),
-    /// Wait to [leave](Self::Leave), because `optOutDelay` has not passed or it is not the turn of the namespace.
+    LeaveNow(NamespaceFacts, Departure),
+    /// Wait to [leave](Self::LeaveNow), because `optOutDelay` has not passed or it is not the turn of the namespace.
     /// Objects are repaired.
-    Depart(NamespaceFacts, Departure),
+    LeaveLater(NamespaceFacts, Departure),
     /// The class cannot be applied. Keep the objects, repair them to what was applied last, and report the reason.
     Hold(NamespaceFacts, Reason, String),
     /// Wait for the reconcile of the class.
@@ -75,7 +75,9 @@ impl Intent {
     pub(crate) fn namespace(&self) -> Option<&NamespaceFacts> {
         match self {
             Self::Converge(goal) => Some(&goal.namespace),
-            Self::Hold(namespace, ..) | Self::Depart(namespace, _) | Self::Leave(namespace, _) => Some(namespace),
+            Self::Hold(namespace, ..) | Self::LeaveLater(namespace, _) | Self::LeaveNow(namespace, _) => {
+                Some(namespace)
+            }
             _ => None,
         }
     }
@@ -89,7 +91,7 @@ impl Intent {
     pub(crate) fn on_delete(&self) -> OnDelete {
         match self {
             Self::Converge(goal) => goal.departing,
-            Self::Leave(_, departure) => departure.on_delete,
+            Self::LeaveNow(_, departure) => departure.on_delete,
             // The outside objects of a deleted namespace go whatever its class says, or a new namespace with that name
             // would inherit them.
             _ => OnDelete::Delete,
@@ -102,8 +104,8 @@ impl Situation {
     /// not fit into an inventory.
     pub(crate) fn intent(&self) -> Intent {
         let intent = match intent(&self.observed) {
-            Intent::Leave(namespace, departure) if self.awaited_successor().is_some() => {
-                Intent::Depart(namespace, departure)
+            Intent::LeaveNow(namespace, departure) if self.awaited_successor().is_some() => {
+                Intent::LeaveLater(namespace, departure)
             }
             Intent::Hold(namespace, Reason::ClassInvalid, invalid) => match &self.switch.waiting {
                 Some(switch) => Intent::Hold(namespace, Reason::RenderFailed, switch.message.clone()),
@@ -171,7 +173,7 @@ pub fn intent(observed: &Observed) -> Intent {
     }
 
     if is_free {
-        return Intent::Adopt(namespace);
+        return Intent::TakeOverBinding(namespace);
     }
     if observed.is_recreated() {
         return Intent::Renew(namespace);
@@ -212,7 +214,7 @@ fn leave_or_hold(observed: &Observed, namespace: NamespaceFacts) -> Intent {
     match (departure(observed, status), &observed.requested) {
         (Some(departure), _) if !stays => {
             let is_due = nothing_is_there || departure.gone.at.0 <= observed.now;
-            if is_due { Intent::Leave(namespace, departure) } else { Intent::Depart(namespace, departure) }
+            if is_due { Intent::LeaveNow(namespace, departure) } else { Intent::LeaveLater(namespace, departure) }
         }
         (_, Some((class, state))) => {
             let (reason, mut message) = why_not(class, state, observed.unlicensed.as_deref());

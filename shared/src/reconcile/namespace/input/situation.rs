@@ -94,7 +94,7 @@ impl Observed {
     /// suspended or waits for a licence, except to let it leave its class.
     pub(crate) fn allows_writes(&self, intent: &Intent) -> bool {
         let is_stopped = self.suspended.is_some() || self.unlicensed.is_some();
-        intent.namespace().is_some() && (!is_stopped || matches!(intent, Intent::Leave(..)))
+        intent.namespace().is_some() && (!is_stopped || matches!(intent, Intent::LeaveNow(..)))
     }
 
     /// Whether the namespace is on its way from one class to another.

@@ -119,7 +119,7 @@ fn candidates<'a, C>(pass: &Pass<'a, C>) -> ApplyCandidates<'a> {
             }
         }
         // No class is applied, so the revision that the namespace already has decides about access.
-        (Intent::Hold(..) | Intent::Depart(..), _) if observed.allows_writes(pass.intent()) => {
+        (Intent::Hold(..) | Intent::LeaveLater(..), _) if observed.allows_writes(pass.intent()) => {
             let following_keys = match &situation.switch.own_access {
                 Some(own) => own.desired.iter().chain(items.updated(own)).chain(items.limited()).collect(),
                 None => Vec::new(),

@@ -20,7 +20,7 @@ pub(super) async fn write_ahead(pass: &mut Pass<'_, impl Cluster>) -> Result<(),
 
     let binding = match (intent, stored) {
         (Intent::Converge(goal), _) => status::applying(&pass.situation.observed, stored, goal, intent, &pass.records),
-        (Intent::Leave(..) | Intent::Hold(..) | Intent::Depart(..), Some(stored)) => {
+        (Intent::LeaveNow(..) | Intent::Hold(..) | Intent::LeaveLater(..), Some(stored)) => {
             status::with_records(stored, intent, &pass.records)
         }
         _ => return Ok(()),
@@ -35,7 +35,7 @@ pub(super) async fn write_ahead(pass: &mut Pass<'_, impl Cluster>) -> Result<(),
 /// Stores the result of the pass, or deletes a binding that has nothing left to record.
 pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let progress = &*pass.progress;
-    let is_gone_or_leaving = matches!(progress.intent, Intent::Collect | Intent::Leave(..));
+    let is_gone_or_leaving = matches!(progress.intent, Intent::Collect | Intent::LeaveNow(..));
     let has_namespace_failure = progress.report.failures.iter().any(|failure| failure.object.is_none());
     if is_gone_or_leaving && pass.records.is_empty() && !has_namespace_failure {
         return delete(pass).await;

@@ -32,7 +32,7 @@ pub(super) async fn add_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Result<(
 pub(super) async fn remove_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let namespace = match pass.intent() {
         Intent::Converge(goal) => &goal.namespace,
-        Intent::Terminate(namespace) | Intent::Leave(namespace, _) => namespace,
+        Intent::Terminate(namespace) | Intent::LeaveNow(namespace, _) => namespace,
         _ => return Ok(()),
     };
     if namespace.held && !needs_finalizer(pass) {
@@ -75,7 +75,7 @@ pub(super) async fn update_label(pass: &mut Pass<'_, impl Cluster>) -> Result<()
         Intent::Converge(_) if !pass.situation.observed.mark_protected => false,
         Intent::Converge(_) if pass.has_label => !pass.has_label_of_other_class(),
         Intent::Converge(_) => guardrails::verify(pass).await?,
-        Intent::Leave(..) => false,
+        Intent::LeaveNow(..) => false,
         _ => return Ok(()),
     };
     set_label(pass, is_earned).await

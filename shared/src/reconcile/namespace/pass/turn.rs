@@ -74,9 +74,9 @@ async fn ask_pace(pass: &mut Pass<'_, impl Cluster>, class: String) -> Result<Tu
 
     pass.progress.turn = Some(time);
     pass.obstacles.must_wait = true;
-    if let Intent::Leave(namespace, departure) = pass.intent().clone() {
+    if let Intent::LeaveNow(namespace, departure) = pass.intent().clone() {
         // Until the turn comes, the objects are repaired as during `optOutDelay`.
-        pass.progress.intent = Intent::Depart(namespace, departure);
+        pass.progress.intent = Intent::LeaveLater(namespace, departure);
     }
     Ok(Turn::None)
 }

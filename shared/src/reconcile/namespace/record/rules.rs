@@ -135,7 +135,7 @@ fn is_exception(case: &Case<'_>) -> bool {
 
 /// `optOutDelay` has not passed, or it has and the namespace waits for its turn.
 fn waits_to_leave(case: &Case<'_>) -> bool {
-    matches!(case.intent, Intent::Depart(..))
+    matches!(case.intent, Intent::LeaveLater(..))
 }
 
 /// The class is missing or invalid, or only its guardrails are known.
@@ -228,11 +228,11 @@ fn guards_remaining_access(case: &Case<'_>) -> bool {
 }
 
 fn class_is_deleted(case: &Case<'_>) -> bool {
-    matches!(case.intent, Intent::Leave(_, departure) if departure.gone.class_deleted)
+    matches!(case.intent, Intent::LeaveNow(_, departure) if departure.gone.class_deleted)
 }
 
 fn namespace_leaves_class(case: &Case<'_>) -> bool {
-    matches!(case.intent, Intent::Leave(..))
+    matches!(case.intent, Intent::LeaveNow(..))
 }
 
 /// An object or a field.

@@ -73,7 +73,7 @@ impl Records {
         let Some(access) = situation.access(intent) else { return };
         // If the namespace returns to its class, only the old values show which of the grants that it kept are
         // withdrawn.
-        let keeps_all = matches!(intent, Intent::Depart(_, departure) if departure.on_delete == OnDelete::Orphan);
+        let keeps_all = matches!(intent, Intent::LeaveLater(_, departure) if departure.on_delete == OnDelete::Orphan);
         let keeps_withdrawn_access = |record: &ObjectRecord| {
             record.leaves_as_it_is(situation, intent) && access.no_longer_gives(record, &situation.items.facts)
         };

@@ -85,7 +85,7 @@ pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClas
     let Progress { intent, binding: stored, turn, .. } = end.progress;
     let mut binding = match (intent, stored.as_deref()) {
         (Intent::OutOfScope(_), Some(stored)) => return Some(out_of_scope(observed, stored)),
-        (Intent::Adopt(_), Some(stored)) => return Some(adopted(observed, stored)),
+        (Intent::TakeOverBinding(_), Some(stored)) => return Some(adopted(observed, stored)),
         (_, Some(stored)) => stored.clone(),
         (Intent::Hold(..) | Intent::Converge(_), None) => new_binding(observed),
         (_, None) => return None,
@@ -317,7 +317,7 @@ fn note_intent(status: &mut BindingStatus, observed: &Observed, progress: &Progr
         Intent::Renew(namespace) if progress.report.failures.is_empty() => {
             status.observed_namespace_uid.clone_from(&namespace.uid);
         }
-        Intent::Depart(_, departure) => {
+        Intent::LeaveLater(_, departure) => {
             status.objects_go = Some(departure.gone.clone());
             status.on_delete = departure.on_delete;
         }
@@ -340,7 +340,7 @@ fn why_not_ready(Progress { intent, turn, successor, .. }: &Progress, class: &st
         }
         Intent::Rebuild(_, why) => Some((Reason::InventoryCorrupted, why.clone())),
         Intent::Terminate(_) => Some((Reason::NamespaceTerminating, "the namespace is being deleted".into())),
-        Intent::Depart(_, Departure { gone, on_delete }) => {
+        Intent::LeaveLater(_, Departure { gone, on_delete }) => {
             let why = if gone.class_deleted {
                 format!("NamespaceClass {class} was deleted at {}", gone.since.0)
             } else {

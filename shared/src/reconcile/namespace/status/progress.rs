@@ -120,7 +120,7 @@ impl Progress {
             report.failures.iter().any(|failure| failure.reason.is_retried() || failure.reason == Reason::Applying);
         report.requeue = match &self.intent {
             _ if report.requeue != Requeue::Rest => report.requeue,
-            Intent::Depart(_, departure) => {
+            Intent::LeaveLater(_, departure) => {
                 let at = self.turn.unwrap_or(departure.gone.at.0);
                 // A retry comes within a minute, and must not delay the removal. After its time, only a successor holds
                 // that back.
@@ -151,7 +151,7 @@ impl Progress {
 
     /// A pass that only prepares the binding is followed by another at once.
     pub(crate) fn note_result_stored(&mut self) {
-        let only_prepares = matches!(self.intent, Intent::Renew(_) | Intent::Rebuild(..) | Intent::Adopt(_));
+        let only_prepares = matches!(self.intent, Intent::Renew(_) | Intent::Rebuild(..) | Intent::TakeOverBinding(_));
         if only_prepares && self.report.failures.is_empty() {
             self.report.requeue = Requeue::Now;
         }
