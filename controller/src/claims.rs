@@ -52,7 +52,7 @@ pub(crate) async fn run(context: &Context, shutdown: CancellationToken) -> Resul
     let api = Api::<PartialObjectMeta<NamespaceClaim>>::all(context.client.clone());
     let stream =
         watch_namespaced(api, Config::default().timeout(WATCH_SECONDS), context.scope.handle().clone(), |_| {});
-    let watch = follow_watch("NamespaceClaim", stream, &context.metrics().watch_errors, shutdown.clone(), |event| {
+    let watch = follow_watch("NamespaceClaim", stream, &context.metrics.watch_errors, shutdown.clone(), |event| {
         if let Event::Apply(claim) | Event::InitApply(claim) | Event::Delete(claim) = event {
             queue.add(&claim.namespace().unwrap_or_default());
         }
@@ -64,7 +64,7 @@ pub(crate) async fn run(context: &Context, shutdown: CancellationToken) -> Resul
             let span = tracing::error_span!("reconcile_claims", namespace = home);
             handle(context, home).instrument(span)
         };
-        worker::work(queue, &context.metrics().panics, &shutdown, handle_in_span, retry_later)
+        worker::work(queue, &context.metrics.panics, &shutdown, handle_in_span, retry_later)
     };
     let workers = futures::future::join_all((0..WORKERS).map(work));
     tokio::try_join!(watch, async { Ok(workers.await) }).map(drop)
@@ -76,7 +76,7 @@ async fn handle(context: &Context, name: String) {
     let decided = match read::home(context, &name).await {
         Ok(Some(home)) => reconcile(context, home, &mut memory).await,
         Ok(None) => {
-            context.metrics().homes.replace(&name, &mut memory.series, Series::new());
+            context.metrics.homes.replace(&name, &mut memory.series, Series::new());
             return context.homes.forget(&name);
         }
         Err(error) => Err(error),
@@ -122,7 +122,7 @@ async fn reconcile(context: &Context, mut home: Home, memory: &mut Memory) -> Re
             memory.announced = std::mem::take(&mut decision.expiring);
 
             let new_series = series(&Usage::of(&home, rules), &decision);
-            context.metrics().homes.replace(&home.name, &mut memory.series, new_series);
+            context.metrics.homes.replace(&home.name, &mut memory.series, new_series);
             write::statuses(context, &home, &decision).await?;
             return Ok(decision);
         }

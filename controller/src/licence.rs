@@ -78,7 +78,7 @@ async fn watch_until_settings_change(context: &Context) -> anyhow::Result<()> {
                     Ok(watcher::Event::Init | watcher::Event::InitApply(_)) => continue,
                     Ok(_) => documents(store.state(), &settings.public_keys),
                     Err(error) => {
-                        context.metrics().watch_errors.with_label_values(&["Secret"]).inc();
+                        context.metrics.watch_errors.with_label_values(&["Secret"]).inc();
                         tracing::warn!(%error, "the watch of licences failed; restarting it");
                         // Licences that were read before stay in force.
                         if gate.rules.load().is_some() {
@@ -114,8 +114,8 @@ async fn watch_until_settings_change(context: &Context) -> anyhow::Result<()> {
 
 /// Lets all namespaces pass, because no licence is needed.
 fn open_gate(context: &Context) {
-    context.metrics().licence_expiry.set(0);
-    context.metrics().licence_state.reset();
+    context.metrics.licence_expiry.set(0);
+    context.metrics.licence_state.reset();
 
     let rules_before = context.licence.rules.swap(None);
     if rules_before.is_some() {
@@ -125,9 +125,9 @@ fn open_gate(context: &Context) {
 }
 
 fn set_gauges(context: &Context, state: &State) {
-    context.metrics().licence_expiry.set(state.expiry().map_or(0, Timestamp::as_second));
+    context.metrics.licence_expiry.set(state.expiry().map_or(0, Timestamp::as_second));
     for name in ["Valid", "Expired", "Absent"] {
-        context.metrics().licence_state.with_label_values(&[name]).set((name == state.name()).into());
+        context.metrics.licence_state.with_label_values(&[name]).set((name == state.name()).into());
     }
 }
 

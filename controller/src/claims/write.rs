@@ -107,7 +107,7 @@ async fn expire(context: &Context, api: &Api<Namespace>, home: &Home, name: &str
 
     api.delete(name, &deletion::if_unchanged(&namespace.metadata)).await?;
     log_namespace(namespace, Change::Expired(life.ttl), "deleted an expired namespace");
-    context.metrics().homes.expired.inc();
+    context.metrics.homes.expired.inc();
     let note = format!("deleted namespace {name}, because its ttl of {} is over", life.ttl);
     announce(context, home, name, "Expired", &note);
 

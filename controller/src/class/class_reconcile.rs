@@ -112,7 +112,7 @@ pub async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow:
     };
 
     let run_worker =
-        |_| worker::work(&context.class_queue, &context.metrics().panics, &shutdown, &handle_in_span, &retry_later);
+        |_| worker::work(&context.class_queue, &context.metrics.panics, &shutdown, &handle_in_span, &retry_later);
     let workers = join_all((0..WORKERS).map(run_worker)).map(Ok);
     tokio::try_join!(workers, watch_revisions(&context, &memory, shutdown.clone())).map(drop)
 }
@@ -171,7 +171,7 @@ async fn watch_revisions(context: &Context, memory: &ClassMemory, shutdown: Canc
         Unscoped::OwnNamespace.api(context.client.clone(), &namespace);
     let stream = watch_own(api, watcher::Config::default().labels(names::REVISION_LABEL).timeout(WATCH_SECONDS));
 
-    follow_watch("ControllerRevision", stream, &context.metrics().watch_errors, shutdown, |event| {
+    follow_watch("ControllerRevision", stream, &context.metrics.watch_errors, shutdown, |event| {
         let classes_to_check = match event {
             Event::Delete(revision) => revision.labels().get(names::REVISION_LABEL).cloned().into_iter().collect(),
             Event::InitDone => lock(&memory.revisions).keys().cloned().collect(),
@@ -396,9 +396,9 @@ async fn patch_status(context: &Context, class: &DynamicObject, status: &Value) 
 pub fn count_bindings(context: &Context) {
     let mut counts: HashMap<&'static str, i64> = HashMap::new();
     context.bindings.visit(|binding| *counts.entry(reason_word(binding)).or_default() += 1);
-    context.metrics().bindings.reset();
+    context.metrics.bindings.reset();
     for (reason, count) in counts {
-        context.metrics().bindings.with_label_values(&[reason]).set(count);
+        context.metrics.bindings.with_label_values(&[reason]).set(count);
     }
 }
 
@@ -410,9 +410,9 @@ pub(crate) fn count_exceptions(context: &Context) {
             *counts.entry((binding.spec.class_name.clone(), exception.state.as_str())).or_default() += 1;
         }
     });
-    context.metrics().exceptions.reset();
+    context.metrics.exceptions.reset();
     for ((class, state), count) in counts {
-        context.metrics().exceptions.with_label_values(&[class.as_str(), state]).set(count);
+        context.metrics.exceptions.with_label_values(&[class.as_str(), state]).set(count);
     }
 }
 
@@ -421,7 +421,7 @@ pub fn count_halted(context: &Context) {
     let is_halted = |class: &DynamicObject| ClassStatus::of(class).is_some_and(|status| status.halt().is_some());
     let classes = context.classes.watched().state();
     let halted = classes.iter().filter(|class| is_halted(class)).count();
-    context.metrics().rollouts_halted.set(i64::try_from(halted).unwrap_or(i64::MAX));
+    context.metrics.rollouts_halted.set(i64::try_from(halted).unwrap_or(i64::MAX));
 }
 
 /// The reason of the `Ready` condition as a metric label, limited to known reasons. A binding has no condition until

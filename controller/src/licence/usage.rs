@@ -71,7 +71,7 @@ pub async fn report(context: Arc<Context>, shutdown: CancellationToken) -> anyho
                 if matches!(why, Skipped::Write(_)) { "failed" } else { "skipped" }
             }
         };
-        context.metrics().usage_reports.with_label_values(&[result]).inc();
+        context.metrics.usage_reports.with_label_values(&[result]).inc();
     }
 }
 

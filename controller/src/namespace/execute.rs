@@ -56,7 +56,7 @@ fn finish_step(context: &Context, name: &str, step: &Step, mut outcome: Outcome)
     secrets::conceal(step, &mut outcome);
     super::unwritten::note_failure(context, name, step, &outcome);
     tracing::debug!(namespace = name, step = step.word(), outcome = outcome.word(), "step");
-    context.metrics().requests.with_label_values(&[step.word(), outcome.word()]).inc();
+    context.metrics.requests.with_label_values(&[step.word(), outcome.word()]).inc();
     outcome
 }
 

@@ -57,7 +57,7 @@ pub async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationTok
         let task = async move {
             let on_panic = |name: &str| retry(&context, name, "panic");
             let reconcile = Box::pin(reconcile(&context, &name, worker));
-            worker::handle_one(&context.namespace_queue, &context.metrics().panics, &name, reconcile, on_panic).await;
+            worker::handle_one(&context.namespace_queue, &context.metrics.panics, &name, reconcile, on_panic).await;
         };
         running.spawn(task.instrument(span));
 
@@ -81,7 +81,7 @@ fn span(context: &Context, name: &str) -> Span {
 }
 
 async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
-    let timer = context.metrics().pass_seconds.start_timer();
+    let timer = context.metrics.pass_seconds.start_timer();
 
     // Take labels and verdict from the same snapshot. A namespace that leaves its class and the scope at the same time
     // must keep its objects.
@@ -89,7 +89,7 @@ async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     // Check the scope first (scope.md S32). Out of scope, no objects are read.
     let verdict = scope.verdict(name);
     if verdict == Verdict::OutOfScope {
-        context.metrics().out_of_scope.inc();
+        context.metrics.out_of_scope.inc();
     }
 
     // Read the classes before choosing the class label. If a class stops selecting the namespace between the two steps,
@@ -227,7 +227,7 @@ fn conclude(context: &Context, name: &str, worker: &Worker, finished: &FinishedP
 
 fn count_failures_by_reason(context: &Context, report: &Report) {
     for failure in &report.failures {
-        context.metrics().failures.with_label_values(&[failure.reason.as_str()]).inc();
+        context.metrics.failures.with_label_values(&[failure.reason.as_str()]).inc();
     }
 }
 
@@ -349,13 +349,13 @@ fn count_pass(context: &Context, requeue: Requeue) {
         Requeue::Backoff => "retry",
         Requeue::At(_) => "wait",
     };
-    context.metrics().passes.with_label_values(&[result]).inc();
+    context.metrics.passes.with_label_values(&[result]).inc();
 }
 
 /// Ends a reconcile whose facts could not be read. A repeated cause is logged only once.
 fn skip_and_retry(context: &Context, name: &str, why: &ObserveError) {
     context.bindings.read(name, |binding| context.drift.pass_ended(name, None, binding.status.as_ref()));
-    context.metrics().passes.with_label_values(&["error"]).inc();
+    context.metrics.passes.with_label_values(&["error"]).inc();
 
     let is_damaged = matches!(why, ObserveError::Damaged(_));
     let cause = if is_damaged { "unreadable binding" } else { "unknown state" };
@@ -390,7 +390,7 @@ fn report_changes(context: &Context, name: &str, pass: &Progress, report: &Repor
         tracing::warn!(namespace = name, note, "removed an entry from the inventory");
     }
     let repairs = report.repairs.iter().filter(|repair| repair.done).count();
-    context.metrics().repairs.inc_by(repairs as u64);
+    context.metrics.repairs.inc_by(repairs as u64);
 }
 
 fn log_failures(name: &str, pass: &Progress, report: &Report) {

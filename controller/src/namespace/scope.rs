@@ -79,7 +79,7 @@ pub(crate) fn count_managed_and_left(context: &Context) {
         }
     });
 
-    let gauge = &context.metrics().scope_bindings;
+    let gauge = &context.metrics.scope_bindings;
     gauge.with_label_values(&["managed"]).set(managed);
     gauge.with_label_values(&["left"]).set(left);
 }
@@ -95,9 +95,9 @@ pub fn count_other_instances(context: &Context) {
         }
     });
 
-    context.metrics().other_instance.reset();
+    context.metrics.other_instance.reset();
     for (instance, count) in counts {
-        context.metrics().other_instance.with_label_values(&[&instance]).set(count);
+        context.metrics.other_instance.with_label_values(&[&instance]).set(count);
     }
 }
 

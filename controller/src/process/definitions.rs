@@ -74,7 +74,7 @@ impl Missing {
         for name in self.absent.difference(&absent_before) {
             tracing::error!("{}", DefinitionError::Missing(name.clone()));
         }
-        context.metrics().definitions_missing.set(i64::try_from(self.absent.len()).unwrap_or(i64::MAX));
+        context.metrics.definitions_missing.set(i64::try_from(self.absent.len()).unwrap_or(i64::MAX));
     }
 }
 

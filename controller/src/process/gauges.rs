@@ -24,7 +24,7 @@ pub(super) async fn keep_current(context: Arc<Context>, shutdown: CancellationTo
 }
 
 fn update(context: &Context) {
-    let metrics = context.metrics();
+    let metrics = &context.metrics;
     for write in Write::ALL {
         metrics.writes_failing.with_label_values(&[write.as_str()]).set(signed(context.failed_writes().count(write)));
     }

@@ -27,7 +27,7 @@ impl Readiness for Ready {
     }
 
     fn notes(&self) -> Vec<String> {
-        let mut notes = self.0.metrics().reloads.notes();
+        let mut notes = self.0.metrics.reloads.notes();
         notes.extend(self.0.certificates.notes());
         notes
     }

@@ -26,7 +26,7 @@ use crate::{
     leader::{Candidate, LeaderGuard, LeaseApi, Refusals, Standing, connect::connect, identity},
     licence,
     licence::usage,
-    metrics::{ControllerMetrics, Metrics},
+    metrics::Metrics,
     namespace::{deferred_bindings, reconcile, roles, scope},
     process::{
         args::{Args, Role},
@@ -110,11 +110,11 @@ async fn start(
     }
 
     let readiness = Arc::new(Ready(context.clone()));
-    let registry = context.metrics().registry.clone();
+    let registry = context.metrics.registry.clone();
     tasks.spawn("admin", serve_admin(listener, readiness, registry, context.scope.routes(), shutdown.clone()));
 
     let standing = context.standing.clone();
-    let candidate = Candidate { lease, identity, timing, guard, standing, metrics: context.metrics().leader.clone() };
+    let candidate = Candidate { lease, identity, timing, guard, standing, metrics: context.metrics.leader.clone() };
     let may_lead = Latch::default();
     tasks.spawn("lease", candidate.run_after(may_lead.clone(), shutdown.clone()));
 
@@ -127,7 +127,7 @@ async fn start(
     let timelines = watch_own_kinds(&context, class_writer, &refusals, tasks, shutdown);
     tasks.spawn("follow configuration", {
         let config = context.settings().config.clone();
-        let metrics = context.metrics().reloads.clone();
+        let metrics = context.metrics.reloads.clone();
         let context = context.clone();
         follow_config(args, config, metrics, move |settings| reload::take(&context, settings), shutdown.clone())
     });
@@ -152,7 +152,7 @@ fn new_context(
     guard: &LeaderGuard,
     class_writer: &Writer<DynamicObject>,
 ) -> anyhow::Result<(Arc<Context>, ScopeTask)> {
-    let metrics = ControllerMetrics::new()?;
+    let metrics = Metrics::new()?;
     scope::log_empty_selector(&settings);
     let scope_guard = guard.clone();
     let leads: Leads = Arc::new(move || scope_guard.may_write());
@@ -178,7 +178,7 @@ fn new_context(
         listed: Listed { namespaces: scope.seeded().clone(), ..Listed::default() },
         licence: Gate::default(),
         certificates: Arc::default(),
-        metrics: Metrics::around(metrics),
+        metrics,
         settings: Arc::new(ArcSwap::from_pointee(settings)),
     });
     Ok((context, scope_task))
@@ -253,7 +253,7 @@ fn certificates(context: &Context) -> certs::Handles {
         guard: context.guard.clone(),
         settings: context.settings.clone(),
         report: context.certificates.clone(),
-        metrics: context.metrics().certificates.clone(),
+        metrics: context.metrics.certificates.clone(),
     }
 }
 

@@ -33,7 +33,7 @@ pub(super) async fn start_inside(
     let config = context.settings().config.clone();
     let guard = LeaderGuard::default();
     let clients = connect(&guard).await?;
-    let metrics = LeaderMetrics::of_writeback(&context.metrics().registry)?;
+    let metrics = LeaderMetrics::of_writeback(&context.metrics.registry)?;
     let lease = LeaseApi::new(clients.lease, &config.operator_namespace, &writeback_lease(&config.instance));
 
     let (client, guard) = if lease.is_forbidden().await? {
@@ -63,8 +63,8 @@ pub(super) async fn start_inside(
         settings: Arc::new(move || settings_context.settings()),
         preconditions: vec![leads, guard.election().clone()],
         leadership: Arc::new(BothLeases { controller: context.guard.clone(), writeback: guard }),
-        registry: context.metrics().registry.clone(),
-        watch_errors: context.metrics().watch_errors.clone(),
+        registry: context.metrics.registry.clone(),
+        watch_errors: context.metrics.watch_errors.clone(),
         publish_event: Arc::new(move |about, reason, is_warning, note| {
             events_context.events.record(about, reason, is_warning, note);
         }),
@@ -81,7 +81,7 @@ pub(super) fn leave_to_writer(
     shutdown: &CancellationToken,
 ) -> anyhow::Result<()> {
     // The gauge stays zero here, so that the alert fires if no writer runs at all.
-    LeaderMetrics::of_writeback(&context.metrics().registry)?;
+    LeaderMetrics::of_writeback(&context.metrics.registry)?;
 
     let client = context.client.clone();
     let config = context.settings().config.clone();

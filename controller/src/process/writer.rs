@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 use super::{args::Args, handover, reload};
 use crate::{
     leader::{Candidate, LeaderGuard, LeaderMetrics, LeaseApi, Standing, connect::connect, identity},
-    metrics::ControllerMetrics,
+    metrics::Metrics,
     state::events::Events,
 };
 
@@ -41,7 +41,7 @@ pub(super) async fn start(
     tracing::info!(address = %listener.local_addr()?, "starting");
 
     // The other metrics of the controller are not served, because they would hide that no controller runs.
-    let ControllerMetrics { events: event_counts, watch_errors, .. } = ControllerMetrics::new()?;
+    let Metrics { events: event_counts, watch_errors, .. } = Metrics::new()?;
     let registry = Registry::new();
     registry.register(Box::new(event_counts.clone()))?;
     registry.register(Box::new(watch_errors.clone()))?;

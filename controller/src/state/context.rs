@@ -14,7 +14,7 @@ use nsclass_shared::{
 use crate::{
     certs::Report,
     leader::{LeaderGuard, Standing},
-    metrics::{ControllerMetrics, Metrics},
+    metrics::Metrics,
     state::{
         bindings::Bindings, classes::Classes, drift::Drift, events::Events, failed_writes::FailedWrites, homes::Homes,
         licence_gate::Gate, queue::WorkQueue, removals::Removals, retry_state::RetryState,
@@ -74,7 +74,7 @@ pub struct Context {
     pub licence: Gate,
     /// The current problem of certificates and the webhook configuration.
     pub certificates: Arc<Report>,
-    /// The metrics, in their released type. The controller itself uses the method `metrics`.
+    /// The metrics.
     pub metrics: Metrics,
 }
 
@@ -107,10 +107,6 @@ impl Context {
     /// The client for reads in managed namespaces.
     pub fn scoped(&self) -> ScopedClient {
         ScopedClient::new(self.client.clone(), self.scope.handle().clone())
-    }
-
-    pub(crate) fn metrics(&self) -> &ControllerMetrics {
-        self.metrics.all()
     }
 
     pub(crate) fn failed_writes(&self) -> &FailedWrites {

@@ -53,7 +53,7 @@ pub async fn run(context: &Context, shutdown: CancellationToken) -> anyhow::Resu
         }
     });
 
-    follow_watch("ServiceAccount", stream, &context.metrics().watch_errors, shutdown, |event| {
+    follow_watch("ServiceAccount", stream, &context.metrics.watch_errors, shutdown, |event| {
         if let Event::Apply(account) | Event::InitApply(account) = event
             && let Some(namespace) = &account.metadata.namespace
             && context.scope.handle().verdict(namespace) == Verdict::InScope

@@ -53,7 +53,7 @@ pub async fn run(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::
             let client = client.clone();
             tasks.spawn(async move { watch(&context, &client, &kind, &gvk, stop).await });
         }
-        context.metrics().drift_watches.set(i64::try_from(running.len()).unwrap_or(i64::MAX));
+        context.metrics.drift_watches.set(i64::try_from(running.len()).unwrap_or(i64::MAX));
 
         let first_unused = running.values().filter_map(|watch| watch.unused_since).min();
         let next_check = first_unused.map_or(now + LINGER * 6, |since| since + LINGER);

@@ -103,7 +103,7 @@ async fn follow(context: &Context, source: &Source, stop: CancellationToken) {
                 Err((Reason::SourceNotFound, format!("{source} does not exist")))
             }
             Some(Err(error)) => {
-                context.metrics().watch_errors.with_label_values(&[&*source.kind]).inc();
+                context.metrics.watch_errors.with_label_values(&[&*source.kind]).inc();
                 if log.is_news(&error) {
                     tracing::warn!(%source, %error, "watch of a copied object failed; restarting it");
                 }

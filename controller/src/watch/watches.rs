@@ -53,7 +53,7 @@ impl WatchTask {
         K::DynamicType: Eq + Hash + Clone + Send,
     {
         let Self { kind, context, listed, shutdown } = self;
-        follow_watch(kind, stream, &context.metrics().watch_errors, shutdown, |event| {
+        follow_watch(kind, stream, &context.metrics.watch_errors, shutdown, |event| {
             if let Some(writer) = &mut writer {
                 writer.apply_watcher_event(&event);
             }

@@ -133,7 +133,7 @@ impl Watch<'_> {
 
     /// Reports a failure. Returns `None` if the watch goes on.
     fn on_error(&self, error: &watcher::Error, failures_in_a_row: u8, log: &mut FailureLog) -> Option<End> {
-        self.context.metrics().watch_errors.with_label_values(&["drift"]).inc();
+        self.context.metrics.watch_errors.with_label_values(&["drift"]).inc();
         let is_news = log.is_news(error);
         if is_news {
             tracing::warn!(group = self.kind.group, kind = self.kind.kind, %error, "drift watch failed; restarting it");
