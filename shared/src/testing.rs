@@ -12,7 +12,7 @@ use crate::{
         finding::{Finding, sentences},
         guarded::GuardedKeys,
         policy::Policy,
-        render::Rendered,
+        render::RenderedItems,
         variables::Variables,
     },
     identity::Gvk,
@@ -65,7 +65,7 @@ impl Blue {
     }
 
     /// Renders the class `standard` with these items, or returns all findings.
-    pub(crate) fn render(&self, items: &[Value]) -> Result<Rendered, Vec<Finding>> {
+    pub(crate) fn render(&self, items: &[Value]) -> Result<RenderedItems, Vec<Finding>> {
         let class = CompiledClass::compile("standard", items);
         let rendered = class.render_under(&Policy::default(), &self.variables(), None, &scope, &GuardedKeys::default());
         let withheld = rendered.withheld.iter().flat_map(|withheld| &withheld.findings);

@@ -18,7 +18,7 @@ use nsclass_shared::{
     class::{
         CompiledClass, CompiledItem, ReadClass,
         finding::{Finding, Reason},
-        render::{Rendered, RenderedObject},
+        render::{RenderedItems, RenderedObject},
         schema::{add_mistakes, as_warnings, nearest},
         selection::{Choice, Selecting},
         value_rules,
@@ -379,7 +379,7 @@ fn author<'c>(class: &'c CompiledClass<'_>, finding: &Finding) -> &'c str {
 }
 
 /// Removes the objects that the class does not manage in the namespace, and returns their names.
-fn take_exceptions(rendered: &mut Rendered, namespace: &str, exceptions: &Exceptions) -> BTreeSet<String> {
+fn take_exceptions(rendered: &mut RenderedItems, namespace: &str, exceptions: &Exceptions) -> BTreeSet<String> {
     let mut taken = BTreeSet::new();
     let mut stays = |gvk: &Gvk, name: &str| {
         let is_excepted = exceptions.covers(&gvk.group_kind(), name);
@@ -399,7 +399,7 @@ fn take_exceptions(rendered: &mut Rendered, namespace: &str, exceptions: &Except
 }
 
 /// Adds the errors of a rendering, each only once.
-fn add_missing(findings: &mut Vec<Finding>, rendered: &Rendered, settings: &Settings) {
+fn add_missing(findings: &mut Vec<Finding>, rendered: &RenderedItems, settings: &Settings) {
     let withheld = rendered.withheld.iter().flat_map(|withheld| withheld.findings.iter().cloned());
     for finding in withheld.chain(rendered.faults.iter().cloned()).chain(rendered.denials(&settings.policy)) {
         if !findings.contains(&finding) {

@@ -97,7 +97,7 @@ mod tests {
         class::{CompiledClass, variables::Variables},
         config::Config,
         identity::Gvk,
-        reconcile::namespace::{marks::Owner, rendering},
+        reconcile::namespace::{Rendering, marks::Owner},
     };
 
     #[test]
@@ -130,7 +130,8 @@ mod tests {
                 &kinds,
                 &settings.guarded,
             );
-            let given = rendering(rendered, &settings.policy, &Owner { class: "std", namespace: "pay", uid: "uid" });
+            let mut given = Rendering::default();
+            given.add(rendered, &settings.policy, &Owner { class: "std", namespace: "pay", uid: "uid" });
             let places: Vec<_> =
                 given.desired.iter().chain(&given.account).map(|object| object.identity.elsewhere("pay")).collect();
             assert_eq!(places, Vec::from_iter(refusal.is_none().then_some(Some("hub"))), "{kind} in {target}");

@@ -43,9 +43,9 @@ pub(crate) use access::gives_access;
 pub(crate) use fallback::{Fallback, Fallbacks};
 pub(super) use left_out::left_out_elements;
 
-/// The result of rendering a class for a namespace.
+/// The items of a class with the values of one namespace, before the policy is checked and marks are added.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct Rendered {
+pub struct RenderedItems {
     /// The objects, in the order of the class.
     pub objects: Vec<RenderedObject>,
     /// Items that should give an object for this namespace but currently cannot, in the order of the class.
@@ -123,7 +123,7 @@ impl CompiledClass<'_> {
         recorded: Option<&Variables<'_>>,
         kinds: &dyn Kinds,
         guarded: &GuardedKeys,
-    ) -> Rendered {
+    ) -> RenderedItems {
         Renderer {
             class: self,
             policy,
@@ -203,13 +203,13 @@ pub(crate) struct Renderer<'a> {
 }
 
 impl Renderer<'_> {
-    pub(crate) fn render(&self, recorded: Option<&Variables<'_>>) -> (Rendered, Fallbacks<RenderedObject>) {
+    pub(crate) fn render(&self, recorded: Option<&Variables<'_>>) -> (RenderedItems, Fallbacks<RenderedObject>) {
         let attempt = self.render_with_todays_keys();
         self.decide_what_failed_items_keep(attempt, recorded)
     }
 }
 
-impl Rendered {
+impl RenderedItems {
     /// The objects that the policy denies (class.md C23).
     pub fn denials(&self, policy: &Policy) -> Vec<Finding> {
         self.objects.iter().filter_map(|object| object.denial(policy)).collect()

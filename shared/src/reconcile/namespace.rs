@@ -44,15 +44,12 @@ pub use input::{
     },
     own::last_applied,
     rebuild::{Search, damage},
-    rendering::{as_last_applied, rendering, short_hash},
+    rendering::{as_last_applied, short_hash},
     situation::Situation,
     version::{History, Lookups, Target, Version},
     wanted::{RuntimeFacts, Subject, Wanted, suspension},
 };
-pub(crate) use input::{
-    rendering::marked,
-    situation::{edit::Undone, items::ItemFacts},
-};
+pub(crate) use input::{rendering::marked, situation::edit::Undone};
 pub use live::{
     altered::{admission_changed, altered, lacking, opened},
     content, fields,

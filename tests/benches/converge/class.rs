@@ -8,7 +8,7 @@ use nsclass_shared::{
     class::{CompiledClass, guarded::GuardedKeys, policy::Policy, variables::Variables},
     identity::Gvk,
     kinds::Scope,
-    reconcile::namespace::{Desired, marks::Owner, rendering},
+    reconcile::namespace::{Desired, Rendering, marks::Owner},
 };
 use serde_json::{Value, json};
 
@@ -67,7 +67,9 @@ pub(crate) fn rendered(class: &str, items: &[Value], namespace: &str, uid: &str)
     let variables = Variables::live(namespace, uid, &empty, &empty, class);
     let rendered = compiled.render_under(&Policy::default(), &variables, None, &kinds, &GuardedKeys::default());
     ensure!(rendered.withheld.is_empty() && rendered.faults.is_empty(), "{rendered:?}");
-    Ok(rendering(rendered, &Policy::default(), &Owner { class, namespace, uid }).desired)
+    let mut rendering = Rendering::default();
+    rendering.add(rendered, &Policy::default(), &Owner { class, namespace, uid });
+    Ok(rendering.desired)
 }
 
 /// The API resource of an object.

@@ -157,7 +157,7 @@ impl Classes<'_> {
             return known.clone();
         }
         let any = Target { name, uid, labels: namespace.labels(), binding: None };
-        let state = version.state(any, &self.environment.lookups(namespace), &self.environment.settings);
+        let state = version.state(any, &self.environment.lookups(namespace), &self.environment.settings, None);
         let ClassState::Accepted(_, rendering) = state else { return Arc::default() };
         let own = General::new(rendering.namespace_metadata.manifest(name).into());
         let own = (ObjectIdentity::of_namespace(name), own);
@@ -185,7 +185,8 @@ impl Classes<'_> {
     ) -> BTreeMap<ObjectIdentity, Arc<Value>> {
         let target = Target::of(namespace, binding);
         let lookups = self.environment.lookups(namespace);
-        let ClassState::Accepted(_, rendering) = version.state(target, &lookups, &self.environment.settings) else {
+        let ClassState::Accepted(_, rendering) = version.state(target, &lookups, &self.environment.settings, None)
+        else {
             return BTreeMap::new();
         };
         let all = rendering.desired.iter().chain(rendering.waiting.iter().filter_map(|item| item.last.as_ref()));

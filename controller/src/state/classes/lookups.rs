@@ -98,7 +98,7 @@ impl Classes {
         let version = self.with_history(settings, |history| Version::of(self, history, settings, name, target)).await?;
         let found =
             self.look_up((version.class().as_slice(), false), version.is_deleting(), target.name, kinds).await?;
-        Ok(version.state(target, &found.lookups(), settings))
+        Ok(version.state(target, &found.lookups(), settings, None))
     }
 
     /// The objects of the bound class as they were last applied.

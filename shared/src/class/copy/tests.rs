@@ -3,7 +3,7 @@ use serde_json::json;
 use super::*;
 use crate::{
     class::{CompiledClass, finding::sentences, policy::Policy},
-    reconcile::namespace::{Rendering, marks::Owner, rendering},
+    reconcile::namespace::{Rendering, marks::Owner},
     testing::{Blue, config_map, manifest},
 };
 
@@ -20,7 +20,9 @@ fn applied(found: &Result<Content, (Reason, String)>) -> Rendering {
     assert_eq!(sources.iter().map(ToString::to_string).collect::<Vec<_>>(), ["Secret platform/regcred"]);
     rendered.copy(&sources.into_iter().map(|source| (source, found.clone().map(Arc::new))).collect());
     assert!(!format!("{rendered:?}").contains("aHVudGVyMg=="), "data in debug output");
-    rendering(rendered, &Policy::default(), &Owner { class: "std", namespace: "blue", uid: "u" })
+    let mut rendering = Rendering::default();
+    rendering.add(rendered, &Policy::default(), &Owner { class: "std", namespace: "blue", uid: "u" });
+    rendering
 }
 
 fn content(version: &str, data: &str) -> Content {

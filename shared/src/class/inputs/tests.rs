@@ -9,7 +9,7 @@ use crate::{
         finding::sentences,
         guarded::GuardedKeys,
         policy::Policy,
-        render::Rendered,
+        render::RenderedItems,
         rights::{State, needed},
     },
     testing::{Blue, config_map, group, role_binding, scope},
@@ -26,7 +26,7 @@ fn spec(input: &Value, text: &str) -> Value {
     json!({ "values": { "n": 8 }, "inputs": { "x": input }, "resources": [config_map("a", json!({ "out": text, "n": "{{ .Values.n }}" }))] })
 }
 
-fn render(class: &CompiledClass<'_>, namespace: &Blue) -> Rendered {
+fn render(class: &CompiledClass<'_>, namespace: &Blue) -> RenderedItems {
     class.render_under(&Policy::default(), &namespace.variables(), None, &scope, &GuardedKeys::default())
 }
 

@@ -2,7 +2,7 @@ use serde_json::json;
 
 use super::*;
 use crate::{
-    class::{CompiledClass, guarded::GuardedKeys, policy::Policy, render::Rendered},
+    class::{CompiledClass, guarded::GuardedKeys, policy::Policy, render::RenderedItems},
     testing::{Blue, config_map, group, role_binding, scope, verdict},
 };
 
@@ -15,10 +15,10 @@ fn each(list: &str, name: &str) -> Value {
 }
 
 /// The last of several renderings, each with the values that the one before recorded.
-fn after(lists: &[&str]) -> Rendered {
+fn after(lists: &[&str]) -> RenderedItems {
     let class =
         CompiledClass::compile("standard", &[each(ADMINS, "{{ .Item | lower }}"), config_map("about", json!({}))]);
-    lists.iter().fold(Rendered::default(), |last, list| {
+    lists.iter().fold(RenderedItems::default(), |last, list| {
         let last = Variables::recorded("blue", "u-1", &last.values, "standard");
         class.render_under(
             &Policy::default(),
@@ -30,7 +30,7 @@ fn after(lists: &[&str]) -> Rendered {
     })
 }
 
-fn names(rendered: &Rendered) -> String {
+fn names(rendered: &RenderedItems) -> String {
     rendered.objects.iter().map(|object| object.name.as_str()).collect::<Vec<_>>().join(" ")
 }
 

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Rendered, RenderedObject, Withheld};
+use super::{RenderedItems, RenderedObject, Withheld};
 use crate::{
     class::{
         copy::{Source, Sources, keys},
@@ -13,7 +13,7 @@ use crate::{
     names::FROM_ANNOTATION,
 };
 
-impl Rendered {
+impl RenderedItems {
     /// The sources of all copies.
     pub fn sources(&self) -> BTreeSet<Source> {
         let last = self.withheld.iter().filter_map(|withheld| withheld.last.as_ref());

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 use serde_json::Value;
 
 use super::{
-    NAME, Rendered, RenderedObject, Renderer, Withheld, access,
+    NAME, RenderedItems, RenderedObject, Renderer, Withheld, access,
     attempt::{Cause, FailedItem, Rejection, RenderAttempt},
     name,
     object::{self, Made},
@@ -56,7 +56,7 @@ pub(crate) type Fallbacks<Object> = BTreeMap<(GroupKind, String), Fallback<Objec
 /// The result of the second step, while it is being built.
 #[derive(Default)]
 struct Decided<'a> {
-    rendered: Rendered,
+    rendered: RenderedItems,
     fallbacks: Fallbacks<RenderedObject>,
     /// The items whose objects are repaired with their recorded values.
     repaired: Vec<&'a CompiledItem<'a>>,
@@ -69,14 +69,14 @@ impl<'a> Renderer<'a> {
         &self,
         attempt: RenderAttempt<'a>,
         recorded: Option<&Variables<'_>>,
-    ) -> (Rendered, Fallbacks<RenderedObject>) {
+    ) -> (RenderedItems, Fallbacks<RenderedObject>) {
         let RenderAttempt { items, objects, failures, rejected, left_out } = attempt;
-        let rendered = Rendered {
+        let rendered = RenderedItems {
             objects: objects.into_iter().map(|(_, object)| object).collect(),
             faults: self.class.faults(self.guarded),
             values: self.class.values(&self.today),
             left_out,
-            ..Rendered::default()
+            ..RenderedItems::default()
         };
         let mut decided = Decided { rendered, ..Decided::default() };
 

@@ -7,7 +7,7 @@ use crate::{
         CompiledClass,
         guarded::GuardedKeys,
         policy::Policy,
-        render::{Fallback, Rendered, RenderedObject, Renderer},
+        render::{Fallback, RenderedItems, RenderedObject, Renderer},
         variables::Variables,
     },
     testing::{Blue, group, role_binding, scope, verdict},
@@ -40,9 +40,9 @@ fn peer() -> Value {
 
 /// The last of several renderings, each with the values that the one before recorded. A state is the two lists, and
 /// whether the namespace has the note.
-fn after(item: Value, states: &[(&str, &str, bool)]) -> Rendered {
+fn after(item: Value, states: &[(&str, &str, bool)]) -> RenderedItems {
     let class = CompiledClass::compile("standard", &[item]);
-    states.iter().fold(Rendered::default(), |last, (admins, robots, has_note)| {
+    states.iter().fold(RenderedItems::default(), |last, (admins, robots, has_note)| {
         let last = Variables::recorded("blue", "u-1", &last.values, "standard");
         let blue = Blue::annotated([(ADMINS, *admins), (ROBOTS, *robots), (if *has_note { "note" } else { "x" }, "")]);
         let steps = Renderer {
@@ -64,11 +64,11 @@ fn after(item: Value, states: &[(&str, &str, bool)]) -> Rendered {
 }
 
 /// The object that is applied, or else the one that the existing object follows or is limited to.
-fn current(rendered: &Rendered) -> &RenderedObject {
+fn current(rendered: &RenderedItems) -> &RenderedObject {
     rendered.objects.first().or_else(|| rendered.withheld[0].last.as_ref()).unwrap()
 }
 
-fn subjects(rendered: &Rendered) -> String {
+fn subjects(rendered: &RenderedItems) -> String {
     let subjects = current(rendered).manifest["subjects"].as_array().unwrap();
     assert!(subjects.iter().all(|subject| subject[FOR_EACH_ANNOTATION].is_null()));
     subjects.iter().map(|subject| subject["name"].as_str().unwrap()).collect::<Vec<_>>().join(" ")

@@ -12,7 +12,7 @@ use kube::{
 use nsclass_shared::{
     api::NamespaceClass,
     class::{
-        CompiledClass, ReadClass, finding::sentences, guarded::GuardedKeys, policy::Policy, render::Rendered,
+        CompiledClass, ReadClass, finding::sentences, guarded::GuardedKeys, policy::Policy, render::RenderedItems,
         variables::Variables,
     },
     identity::Gvk,
@@ -61,7 +61,7 @@ fn namespace_of(class: &str) -> Result<Namespace> {
     documents("namespaces.yaml")?.into_iter().find(asks).with_context(|| format!("no namespace asks for {class}"))
 }
 
-fn render(class: &CompiledClass<'_>, namespace: &Namespace, kinds: &Discovered) -> Result<Rendered> {
+fn render(class: &CompiledClass<'_>, namespace: &Namespace, kinds: &Discovered) -> Result<RenderedItems> {
     let name = namespace.name_any();
     let variables = Variables::live(&name, "a-uid", namespace.labels(), namespace.annotations(), class.name());
     let rendered = class.render_under(

@@ -5,11 +5,26 @@ use crate::{
     identity::ObjectIdentity,
     reason::Reason,
     reconcile::namespace::{
-        Desired, Intent, ItemFacts, Rendering, Situation, Waiting, live::role_binding::is_role_binding, record::Records,
+        Desired, Intent, ObjectRef, Rendering, Situation, Waiting, live::role_binding::is_role_binding, record::Records,
     },
 };
 
 impl Situation {
+    /// The rendering that says which items fail: that of the requested class, or else that of the own revision.
+    pub(crate) fn rendering_in_effect(&self) -> Option<&Rendering> {
+        self.observed.rendering().or(self.switch.own_access.as_deref())
+    }
+
+    /// See [`Rendering::fallback`].
+    pub(crate) fn fallback(&self, object: &ObjectIdentity) -> Option<&Fallback<Desired>> {
+        self.rendering_in_effect()?.fallback(object)
+    }
+
+    /// See [`Rendering::failed_access`].
+    pub(crate) fn failed_access(&self) -> &[ObjectRef] {
+        self.rendering_in_effect().map_or(&[], |rendering| &rendering.failed_access)
+    }
+
     /// Whether this is a role binding that may only lose subjects, because the namespace is leaving its class.
     pub(crate) fn only_reduces(&self, object: &ObjectIdentity) -> bool {
         self.switch.is_leaving_class && is_role_binding(object)
@@ -26,7 +41,7 @@ impl Situation {
     }
 }
 
-impl ItemFacts {
+impl Rendering {
     /// `None` if the item of the object fits the keys of the namespace, or the object gives no access.
     pub(crate) fn fallback(&self, object: &ObjectIdentity) -> Option<&Fallback<Desired>> {
         let mut all = self.fallbacks.iter();
@@ -36,7 +51,7 @@ impl ItemFacts {
 
     /// The objects that are updated although their items fail. Otherwise a tenant could keep access by removing a
     /// label.
-    pub(crate) fn updated<'s>(&'s self, class: &'s Rendering) -> impl Iterator<Item = &'s Desired> {
+    pub(crate) fn updated<'s>(&'s self) -> impl Iterator<Item = &'s Desired> {
         let updated = |item: &'s Waiting| {
             if item.withdrawn {
                 return None;
@@ -48,7 +63,7 @@ impl ItemFacts {
             };
             (is_updated && (gives_access(&item.kind.group, &item.kind.kind) || last.is_elsewhere())).then_some(last)
         };
-        class.waiting.iter().filter_map(updated)
+        self.waiting.iter().filter_map(updated)
     }
 
     /// Whether the object of a failed item is applied as its class and today's guarded keys say.

@@ -131,7 +131,7 @@ impl PassResult<'_> {
         }
 
         let has_todays_keys =
-            matches!(situation.items.facts.fallback(object), None | Some(Fallback::Updated { has_old_keys: false }));
+            matches!(situation.fallback(object), None | Some(Fallback::Updated { has_old_keys: false }));
         let mut of_failed_items = class.waiting.iter().filter_map(|item| item.last.as_ref());
         !(has_todays_keys && of_failed_items.any(|wanted| wanted.identity == *object && is_applied(wanted)))
     }

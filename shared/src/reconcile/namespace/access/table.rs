@@ -10,7 +10,7 @@ use crate::{
     class::{rank::Rank, render::Fallback},
     identity::GroupKind,
     reconcile::namespace::{
-        Intent, ItemFacts, Rendering, Situation,
+        Intent, Rendering, Situation,
         record::{
             lifecycle::Retention,
             object::ObjectRecord,
@@ -118,7 +118,7 @@ fn is_on_hold(case: &AccessCase<'_>) -> bool {
 
 fn keys_no_longer_give_it(case: &AccessCase<'_>) -> bool {
     let AccessCase::Recorded(RecordedGrant { record, situation, intent, .. }) = case else { return false };
-    situation.access(intent).is_some_and(|access| access.no_longer_gives(record, &situation.items.facts))
+    situation.access(intent).is_some_and(|access| access.no_longer_gives(record))
 }
 
 /// A grant waits only together with the large removal that it is a part of. It does not after a guarded key has
@@ -153,19 +153,18 @@ fn mistyped_grant_after_key_change(case: &AccessCase<'_>) -> bool {
 
 impl Rendering {
     /// Whether the keys of the namespace no longer give this grant, and no update can make it give less.
-    pub(crate) fn no_longer_gives(&self, record: &ObjectRecord, items: &ItemFacts) -> bool {
+    pub(crate) fn no_longer_gives(&self, record: &ObjectRecord) -> bool {
         let object = &record.identity;
         let names_object = |(kind, name): &(GroupKind, String)| {
             let is_its_kind =
                 kind.is(&object.group, &object.kind) || (self.unserved.contains(kind) && resembles(kind, object));
             *name == object.name && is_its_kind
         };
-        let is_revoked =
-            self.revoked.iter().any(names_object) && items.limited().all(|named| named.identity != *object);
+        let is_revoked = self.revoked.iter().any(names_object) && self.limited().all(|named| named.identity != *object);
         let lacks_key = self.waiting.iter().any(|item| item.withdrawn && item.is_named(object));
         record.rank() == Rank::Grant
             && (record.is_withdrawn || is_revoked || (lacks_key && !self.may_still_have(object)))
-            && !self.desired.iter().chain(items.updated(self)).any(|desired| desired.identity == *object)
+            && !self.desired.iter().chain(self.updated()).any(|desired| desired.identity == *object)
     }
 }
 
@@ -177,8 +176,7 @@ impl ObjectRecord {
             self.is_withdrawn = access != Follow;
             // A bad value is not recorded. If it was there before the revision that reads it, no later pass may take it
             // for a change.
-            let fallback =
-                if self.rank() == Rank::Grant { situation.items.facts.fallback(&self.identity) } else { None };
+            let fallback = if self.rank() == Rank::Grant { situation.fallback(&self.identity) } else { None };
             let stored_revision = situation.observed.status().and_then(|status| status.revision);
             let is_new_revision = matches!(intent, Intent::Converge(goal) if goal.facts.revision != stored_revision);
             if is_new_revision && matches!(fallback, Some(Fallback::SubjectsOnly { .. } | Fallback::Frozen)) {

@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::{
     api::{Drift, FieldId, Host, NamespaceClassBinding, NamespaceMetadata},
     catalog::ClassFacts,
-    class::{IncludedKeys, ItemSettings, finding::Finding, rank::Rank},
+    class::{IncludedKeys, ItemSettings, finding::Finding, rank::Rank, render::Fallbacks, template::Cast},
     config::NamespaceFinalizer,
     identity::{GroupKind, ObjectIdentity},
     names,
@@ -185,6 +185,15 @@ pub struct Rendering {
     pub left_out: Vec<Waiting>,
     /// Kind and name of the objects that were taken out of this rendering, because they are exceptions.
     pub excepted: Vec<(GroupKind, String)>,
+    /// What the objects that give access follow while their items fail.
+    pub(crate) fallbacks: Fallbacks<Desired>,
+    /// The objects that give access and whose items fail, as far as their names are known.
+    pub(crate) failed_access: Vec<ObjectRef>,
+    /// The keys of the inputs that each object is made from, for messages.
+    pub(crate) inputs: BTreeMap<ObjectIdentity, String>,
+    /// The fields of each object that have an integer or a boolean as text, each with the function that would convert
+    /// it.
+    pub(crate) lacking_casts: BTreeMap<ObjectIdentity, Vec<(String, Cast)>>,
 }
 
 impl Rendering {

@@ -13,7 +13,7 @@ use crate::{
     class::{CompiledClass, render::gives_access, rights::RBAC_GROUP, template::Variable},
     config::Settings,
     identity::{GroupKind, Gvk, ObjectIdentity},
-    reconcile::namespace::{ClassState, Desired, ItemFacts, Rendering, is_role_binding},
+    reconcile::namespace::{ClassState, Desired, Rendering, is_role_binding},
 };
 
 /// The class of a binding, as it was last applied.
@@ -69,8 +69,8 @@ impl OwnRevision {
         lookups: &Lookups<'_>,
         settings: &Settings,
         latest: Option<&CompiledClass<'_>>,
-    ) -> Option<(Rendering, ItemFacts)> {
-        let (mut rendering, items) = self.access(target, lookups, settings, latest)?;
+    ) -> Option<Rendering> {
+        let mut rendering = self.access(target, lookups, settings, latest)?;
 
         let mut labels = BTreeMap::new();
         let mut annotations = BTreeMap::new();
@@ -89,13 +89,13 @@ impl OwnRevision {
 
         let target = Target { labels: &labels, ..target };
         let lookups = Lookups { annotations: &annotations, ..*lookups };
-        let (narrow_rendering, narrow_items) = self.access(target, &lookups, settings, latest)?;
+        let narrow_rendering = self.access(target, &lookups, settings, latest)?;
 
         let narrowed = |object: Desired| {
             if is_role_binding(&object.identity) {
                 return Some(object);
             }
-            let mut candidates = narrow_rendering.desired.iter().chain(narrow_items.updated(&narrow_rendering));
+            let mut candidates = narrow_rendering.desired.iter().chain(narrow_rendering.updated());
             candidates.find(|candidate| candidate.identity == object.identity).cloned()
         };
         rendering.desired = rendering.desired.into_iter().filter_map(narrowed).collect();
@@ -103,7 +103,7 @@ impl OwnRevision {
             item.last = item.last.take().and_then(narrowed);
         }
         rendering.values = narrow_rendering.values;
-        Some((rendering, items))
+        Some(rendering)
     }
 
     /// The access that it gives with today's keys. The values are the recorded ones, with today's lists and peers.
@@ -113,10 +113,10 @@ impl OwnRevision {
         lookups: &Lookups<'_>,
         settings: &Settings,
         latest: Option<&CompiledClass<'_>>,
-    ) -> Option<(Rendering, ItemFacts)> {
+    ) -> Option<Rendering> {
         let status = target.binding?.status.as_ref()?;
         let version = Version::Whole(ClassFacts::default(), self.class.clone());
-        let (state, mut items) = version.state_and_items(target, lookups, settings, latest);
+        let state = version.state(target, lookups, settings, latest);
         let ClassState::Accepted(_, rendering) = state else { return None };
         let mut rendering = Arc::unwrap_or_clone(rendering);
         rendering
@@ -137,7 +137,7 @@ impl OwnRevision {
             rendering.desired.retain(|desired| was_applied(&|identity| *identity == desired.identity));
             rendering.waiting.retain(|item| was_applied(&|identity| item.is_named(identity)));
             rendering.revoked.retain(is_named);
-            items.fallbacks.retain(|object, _| is_named(object));
+            rendering.fallbacks.retain(|object, _| is_named(object));
         }
 
         let todays_values = std::mem::replace(&mut rendering.values, status.values.clone());
@@ -147,7 +147,7 @@ impl OwnRevision {
                 None => rendering.values.remove(&key),
             };
         }
-        Some((rendering, items))
+        Some(rendering)
     }
 
     /// The entries of `status.values` that get today's values.

@@ -14,7 +14,7 @@ use crate::{
         finding::{sentences, summary},
         policy::Policy,
         rank::Rank,
-        render::{Rendered, RenderedObject, Withheld},
+        render::{RenderedItems, RenderedObject, Withheld},
     },
     identity::ObjectIdentity,
     kinds::Scope,
@@ -27,24 +27,26 @@ use crate::{
 /// The most bytes of the message about the elements that are left out of one object.
 const MAX_LEFT_OUT: usize = 1000;
 
-/// A class as rendered for a namespace. Items that the policy denies are handled like items that cannot be rendered
-/// (class.md C23).
-pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rendering {
-    let Rendered { values, revoked, unnamed_grants, objects, withheld, left_out, .. } = rendered;
-    let left_out = left_out.into_iter().map(|grant| {
-        let message = format!("left out of the object: {}", summary(&grant.findings, MAX_LEFT_OUT));
-        new_waiting(grant.gvk.group_kind(), grant.name, Reason::RenderFailed, message)
-    });
-    let mut rendering =
-        Rendering { values, revoked, unnamed_grants, left_out: left_out.collect(), ..Rendering::default() };
+impl Rendering {
+    /// Adds the objects of a class. Items that the policy denies are handled like items that cannot be rendered
+    /// (class.md C23).
+    pub fn add(&mut self, rendered: RenderedItems, policy: &Policy, owner: &Owner<'_>) {
+        let RenderedItems { values, revoked, unnamed_grants, objects, withheld, left_out, .. } = rendered;
+        self.values.extend(values);
+        self.revoked.extend(revoked);
+        self.unnamed_grants.extend(unnamed_grants);
 
-    for object in objects {
-        add_object(&mut rendering, object, policy, owner);
+        for grant in left_out {
+            let message = format!("left out of the object: {}", summary(&grant.findings, MAX_LEFT_OUT));
+            self.left_out.push(new_waiting(grant.gvk.group_kind(), grant.name, Reason::RenderFailed, message));
+        }
+        for object in objects {
+            add_object(self, object, policy, owner);
+        }
+        for item in withheld {
+            self.waiting.push(waiting_item(item, policy, owner));
+        }
     }
-    for item in withheld {
-        rendering.waiting.push(waiting_item(item, policy, owner));
-    }
-    rendering
 }
 
 /// Adds an object as desired, as the default account, or as waiting if it cannot be applied.
@@ -103,7 +105,7 @@ fn waiting_item(mut item: Withheld, policy: &Policy, owner: &Owner<'_>) -> Waiti
 
 /// The objects of an earlier rendering (class.md C50). The policy is not checked, because objects of a kind that was
 /// denied since are kept, and must therefore still be repaired.
-pub fn as_last_applied(rendered: Rendered, owner: &Owner<'_>) -> Vec<Desired> {
+pub fn as_last_applied(rendered: RenderedItems, owner: &Owner<'_>) -> Vec<Desired> {
     rendered.objects.into_iter().filter_map(|object| marked(object, owner)).collect()
 }
 

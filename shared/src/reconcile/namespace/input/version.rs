@@ -14,15 +14,13 @@ use crate::{
         copy::Sources,
         path::Step,
         rank::Rank,
-        render::{Fallback, Fallbacks, Rendered, RenderedObject, Renderer, Withheld, gives_access},
+        render::{Fallback, Fallbacks, RenderedItems, RenderedObject, Renderer, Withheld, gives_access},
         variables::Variables,
     },
     config::Settings,
     identity::{Gvk, ObjectIdentity},
     kinds::{Kinds, Scope},
-    reconcile::namespace::{
-        ClassState, Desired, ItemFacts, ObjectRef, Rendering, Waiting, as_last_applied, marked, marks::Owner, rendering,
-    },
+    reconcile::namespace::{ClassState, Desired, ObjectRef, Rendering, Waiting, as_last_applied, marked, marks::Owner},
     rollout::RolloutState,
     scope::WatchedNamespace,
     text::first_few,
@@ -130,7 +128,7 @@ impl Version {
     }
 
     /// The objects, without marks and without the content of sources.
-    pub fn rendered(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> Rendered {
+    pub fn rendered(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> RenderedItems {
         self.render(target, lookups, settings, None).0
     }
 
@@ -140,7 +138,7 @@ impl Version {
         lookups: &Lookups<'_>,
         settings: &Settings,
         latest: Option<&CompiledClass<'_>>,
-    ) -> (Rendered, Fallbacks<RenderedObject>) {
+    ) -> (RenderedItems, Fallbacks<RenderedObject>) {
         let Some(class) = self.class() else { return Default::default() };
 
         // Another revision can read other keys.
@@ -175,21 +173,16 @@ impl Version {
         (rendered, fallbacks)
     }
 
-    /// The class as a pass needs it.
-    pub fn state(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> ClassState {
-        self.state_and_items(target, lookups, settings, None).0
-    }
-
-    /// `latest` is the revision or the class that the namespace gets next.
-    pub(super) fn state_and_items(
+    /// The class as a pass needs it. `latest` is the revision or the class that the namespace gets next.
+    pub fn state(
         &self,
         target: Target<'_>,
         lookups: &Lookups<'_>,
         settings: &Settings,
         latest: Option<&CompiledClass<'_>>,
-    ) -> (ClassState, ItemFacts) {
+    ) -> ClassState {
         let (facts, class, partial) = match self {
-            Self::Unusable(state) => return (lookups.unless_definition_goes(state), ItemFacts::default()),
+            Self::Unusable(state) => return lookups.unless_definition_goes(state),
             Self::Whole(facts, class) => (facts, class, None),
             Self::Guardrails(facts, class, why) => {
                 let only = "only the guardrails and namespaceMetadata of its latest accepted revision are applied";
@@ -199,7 +192,7 @@ impl Version {
 
         let (mut rendered, fallbacks) = self.render(target, lookups, settings, latest);
         rendered.copy(lookups.sources);
-        let items = item_facts(class, &rendered, fallbacks, target, lookups);
+        let about_items = about_items(class, &rendered, fallbacks, target, lookups);
 
         let kinds = class.items().iter().map(CompiledItem::gvk);
         let included = |object: &RenderedObject| {
@@ -218,10 +211,11 @@ impl Version {
             included_keys: class.included_keys().clone(),
             partial,
             unserved: kinds.filter(|kind| !lookups.kinds.scope(kind).is_served()).map(Gvk::group_kind).collect(),
-            ..rendering(rendered, &settings.policy, &target.owner(class))
+            ..about_items
         };
+        rendering.add(rendered, &settings.policy, &target.owner(class));
         rendering.left_out.extend(failed_keys.iter().map(|(key, finding)| Waiting::of_key(key, finding)));
-        (ClassState::Accepted(*facts, Arc::new(rendering)), items)
+        ClassState::Accepted(*facts, Arc::new(rendering))
     }
 }
 
@@ -311,13 +305,14 @@ impl<E> RevisionChoice<'_, '_, E> {
     }
 }
 
-fn item_facts(
+/// A rendering that has only what is known about the items, and no objects yet.
+fn about_items(
     class: &CompiledClass<'_>,
-    rendered: &Rendered,
+    rendered: &RenderedItems,
     fallbacks: Fallbacks<RenderedObject>,
     target: Target<'_>,
     lookups: &Lookups<'_>,
-) -> ItemFacts {
+) -> Rendering {
     let with_marks = |fallback| match fallback {
         Fallback::Updated { has_old_keys } => Fallback::Updated { has_old_keys },
         Fallback::SubjectsOnly { named, keeps_all } => marked(named, &target.owner(class))
@@ -362,11 +357,12 @@ fn item_facts(
     };
 
     let objects_with_inputs = if class.has_inputs() { &rendered.objects[..] } else { &[] };
-    ItemFacts {
+    Rendering {
         lacking_casts: objects_with_inputs.iter().filter_map(lacking_casts).collect(),
         fallbacks: fallbacks.into_iter().map(|(object, fallback)| (object, with_marks(fallback))).collect(),
         failed_access: rendered.withheld.iter().filter_map(failed_access).collect(),
         inputs: objects_with_inputs.iter().filter_map(inputs).collect(),
+        ..Rendering::default()
     }
 }
 

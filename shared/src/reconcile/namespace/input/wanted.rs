@@ -17,7 +17,7 @@ use super::{
     situation::{
         edit::{Edit, Undone},
         elsewhere::Elsewhere,
-        items::{self, ItemFacts, Items},
+        items::{self, Items},
         keys::Keys,
         leftovers::Leftovers,
         managed::Managed,
@@ -95,7 +95,6 @@ pub struct Wanted<'a> {
 struct RequestedClass {
     /// The name and the state of the class. `None` if the namespace requests no class, or is not managed.
     state: Option<(String, ClassState)>,
-    items: ItemFacts,
     bad_values: Vec<BadValue>,
     waiting_switch: Option<WaitingSwitch>,
 }
@@ -198,10 +197,7 @@ impl<'a> Wanted<'a> {
             _ => None,
         };
         let own_revision = if applied_class.is_none() { self.own.as_ref() } else { None };
-        let (own_access, item_facts) = match own_revision {
-            Some(own) => self.own_access(own, lookups, latest.as_deref()).unzip(),
-            None => (None, Some(requested.items)),
-        };
+        let own_access = own_revision.and_then(|own| self.own_access(own, lookups, latest.as_deref()));
 
         let exceptions = self.exceptions(lookups);
         let status = subject.binding.and_then(|binding| binding.status.as_ref());
@@ -226,7 +222,6 @@ impl<'a> Wanted<'a> {
             spared_fields: leftovers.spared_fields,
             guardrails_first: exceptions.is_claimed || settings.config.controller.guardrails_first,
             items: Items {
-                facts: item_facts.unwrap_or_default(),
                 failed: managed.map(|managed| items::failed(managed, &keys.bad_values)).unwrap_or_default(),
                 left_their_list: leftovers.left_their_list,
             },
@@ -258,12 +253,12 @@ impl<'a> Wanted<'a> {
             return RequestedClass { state, bad_values, ..RequestedClass::default() };
         }
 
-        let (mut state, items) = version.state_and_items(target, lookups, self.settings, latest);
+        let mut state = version.state(target, lookups, self.settings, latest);
         let waiting_switch = self.waiting_switch(name, &state, &bad_values);
         if let Some(WaitingSwitch { message, .. }) = &waiting_switch {
             state = ClassState::Invalid(message.clone());
         }
-        RequestedClass { state: Some(((*name).to_owned(), state)), items, bad_values, waiting_switch }
+        RequestedClass { state: Some(((*name).to_owned(), state)), bad_values, waiting_switch }
     }
 
     fn observed(
@@ -322,13 +317,13 @@ impl<'a> Wanted<'a> {
         self.former_class.is_some() && self.requested.is_some()
     }
 
-    /// The access that the own revision gives, and the facts about its items.
+    /// The access that the own revision gives.
     fn own_access(
         &self,
         own: &OwnRevision,
         lookups: &Lookups<'_>,
         latest: Option<&CompiledClass<'_>>,
-    ) -> Option<(Rendering, ItemFacts)> {
+    ) -> Option<Rendering> {
         if self.requests_another_class() {
             own.access_without_additions(self.target?, lookups, self.settings, latest)
         } else {

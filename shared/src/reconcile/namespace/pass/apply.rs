@@ -102,7 +102,6 @@ pub(super) fn objects<'a, C>(pass: &Pass<'a, C>, rank: Rank) -> Vec<&'a Desired>
 fn candidates<'a, C>(pass: &Pass<'a, C>) -> ApplyCandidates<'a> {
     let situation = pass.situation;
     let observed = &situation.observed;
-    let items = &situation.items.facts;
 
     match (pass.intent(), &observed.requested) {
         (Intent::Converge(_), Some((_, ClassState::Accepted(_, rendering)))) => {
@@ -114,14 +113,14 @@ fn candidates<'a, C>(pass: &Pass<'a, C>) -> ApplyCandidates<'a> {
                 desired: rendering.desired.iter().collect(),
                 // `updated` gives the objects that are updated although their items fail. `limited` gives the role
                 // bindings that may only lose subjects.
-                following_keys: items.updated(rendering).chain(items.limited()).collect(),
+                following_keys: rendering.updated().chain(rendering.limited()).collect(),
                 last_applied: kept.filter_map(|item| item.last.as_ref()).collect(),
             }
         }
         // No class is applied, so the revision that the namespace already has decides about access.
         (Intent::Hold(..) | Intent::LeaveLater(..), _) if observed.allows_writes(pass.intent()) => {
             let following_keys = match &situation.switch.own_access {
-                Some(own) => own.desired.iter().chain(items.updated(own)).chain(items.limited()).collect(),
+                Some(own) => own.desired.iter().chain(own.updated()).chain(own.limited()).collect(),
                 None => Vec::new(),
             };
             ApplyCandidates {
@@ -202,9 +201,9 @@ fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal
 /// Adds to the message of a refusal which keys the item reads. If the refused field has an integer or a boolean as
 /// text, also suggests the *cast*: the template function, such as `| int`, that converts the text.
 fn with_input_hints<C>(pass: &Pass<'_, C>, object: &ObjectIdentity, message: String) -> String {
-    let items = &pass.situation.items.facts;
-    let Some(keys) = items.inputs.get(object) else { return message };
-    let mut casts = items.lacking_casts.get(object).into_iter().flatten();
+    let Some(rendering) = pass.situation.rendering_in_effect() else { return message };
+    let Some(keys) = rendering.inputs.get(object) else { return message };
+    let mut casts = rendering.lacking_casts.get(object).into_iter().flatten();
     let cast = casts.find(|(field, _)| message.contains(&format!(".{field}:")));
     let hint = cast.map(|(field, cast)| format!("; {field} is text, unless its input has | {cast}"));
     format!("{message}{}; its item reads {keys}", hint.unwrap_or_default())

@@ -78,7 +78,8 @@ fn counts_as_missing_guardrail(item: &Waiting, has_label: bool) -> bool {
 }
 
 fn is_up_to_date<C>(pass: &Pass<'_, C>, item: &Waiting) -> bool {
-    item.last.as_ref().is_some_and(|last| pass.situation.items.facts.is_up_to_date(last, &pass.records))
+    let Some(rendering) = pass.situation.rendering_in_effect() else { return false };
+    item.last.as_ref().is_some_and(|last| rendering.is_up_to_date(last, &pass.records))
 }
 
 /// Returns whether grants may be applied, and otherwise reports what they wait for.

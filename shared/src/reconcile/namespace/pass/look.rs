@@ -71,7 +71,7 @@ fn of_lost_binding<'s>(situation: &'s Situation, intent: &Intent) -> Vec<&'s Obj
             || situation.observed.unrecorded.iter().any(|seen| seen.identity == object.identity);
         lacks_record && !situation.exceptions.covers_object(&object.identity)
     };
-    situation.items.facts.failed_access.iter().filter(is_lost).collect()
+    situation.failed_access().iter().filter(is_lost).collect()
 }
 
 /// The objects that an interrupted pass may have created, and that the class no longer has. If they exist, they count

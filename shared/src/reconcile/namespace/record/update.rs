@@ -74,9 +74,8 @@ impl Records {
         // If the namespace returns to its class, only the old values show which of the grants that it kept are
         // withdrawn.
         let keeps_all = matches!(intent, Intent::LeaveLater(_, departure) if departure.on_delete == OnDelete::Orphan);
-        let keeps_withdrawn_access = |record: &ObjectRecord| {
-            record.leaves_as_it_is(situation, intent) && access.no_longer_gives(record, &situation.items.facts)
-        };
+        let keeps_withdrawn_access =
+            |record: &ObjectRecord| record.leaves_as_it_is(situation, intent) && access.no_longer_gives(record);
         if keeps_all || self.objects.iter().any(keeps_withdrawn_access) {
             return;
         }
@@ -115,7 +114,7 @@ impl Records {
         for object in self.objects.iter_mut().filter(|object| object.state == State::Reserved) {
             object.state = state_of(&object.identity).unwrap_or(State::Reserved);
         }
-        for object in &situation.items.facts.failed_access {
+        for object in situation.failed_access() {
             if let (None, Some(state)) = (self.object(&object.identity), state_of(&object.identity)) {
                 self.objects.push(ObjectRecord { state, ..ObjectRecord::new(object, home) });
             }

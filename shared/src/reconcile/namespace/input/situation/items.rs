@@ -1,37 +1,19 @@
 //! What is known about the items of a class, beside their rendering.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::managed::Managed;
 use crate::{
-    class::{inputs::BadValue, render::Fallbacks, template::Cast},
-    identity::ObjectIdentity,
-    names::GUARDED_PREFIX,
-    reconcile::namespace::{Desired, ObjectRef, Waiting},
+    class::inputs::BadValue, identity::ObjectIdentity, names::GUARDED_PREFIX, reconcile::namespace::Waiting,
     text::first_few,
 };
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Items {
-    /// About the items of the requested class, or else of the own revision.
-    pub(crate) facts: ItemFacts,
     /// The items that cannot be applied, in words that tenants may see.
     pub(crate) failed: Vec<String>,
     /// Recorded objects whose element has left its list.
     pub(crate) left_their_list: BTreeSet<ObjectIdentity>,
-}
-
-/// What the renderer says about items, beside their [`Rendering`].
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ItemFacts {
-    pub(crate) fallbacks: Fallbacks<Desired>,
-    /// The objects that give access and whose items fail, as far as their names are known.
-    pub(crate) failed_access: Vec<ObjectRef>,
-    /// The keys of the inputs that each object is made from, for messages.
-    pub(crate) inputs: BTreeMap<ObjectIdentity, String>,
-    /// The fields of each object that have an integer or a boolean as text, each with the function that would convert
-    /// it.
-    pub(crate) lacking_casts: BTreeMap<ObjectIdentity, Vec<(String, Cast)>>,
 }
 
 /// The items that cannot be applied, with the keys that the namespace lacks for them, and then the bad keys.

@@ -557,7 +557,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
     }
 
     fn fallback(&self) -> Option<&Fallback<Desired>> {
-        self.pass.situation.items.facts.fallback(&self.desired.identity)
+        self.pass.situation.fallback(&self.desired.identity)
     }
 
     fn repairs(&self) -> bool {
