@@ -26,7 +26,7 @@ use crate::{
     names::{CHECKPOINT_ANNOTATION, UNFINISHED_ANNOTATION},
     reason::Remark,
     reconcile::{
-        class::status::{ClassNow, Details, FinalizerChange, FinalizerFacts, NamespaceSummary, status_with},
+        class::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, Selection, updated_status},
         namespace::{Refusal, pace::Waits},
     },
     rollout::{
@@ -221,33 +221,29 @@ impl<'a> ClassPass<'a> {
         let revisions = self.kept_revisions(&stored_state, &standing, is_frozen, now);
         let holds_until = if let Wait::Holding(until) = wait { Some(until) } else { None };
 
-        let suspended = caches.catalog.suspended_part(name);
-        let state = ClassNow {
-            name,
-            generation: class.metadata.generation.unwrap_or_default(),
-            accepted,
-            suspended: suspended.is_some(),
-            removals: leader.removals,
-            selection: usage::selection(caches.scope, name, leader),
-            rollout: (standing.state.clone(), wait),
-            instance: &caches.settings.config.instance,
-            elsewhere: &usage.elsewhere,
-        };
-
-        let unlabelled = if is_accepted { self.unlabelled(&state) } else { Vec::new() };
+        let selection = usage::selection(caches.scope, name, leader);
+        let unlabelled = if is_accepted { self.unlabelled(selection.as_ref()) } else { Vec::new() };
         let awaits_labels = !unlabelled.is_empty();
         let mut namespaces = [usage.namespaces.clone(), unlabelled].concat();
         // This comes after the step of the rollout, which waits for these namespaces and does not halt.
         let unwritten = unwritten::mark_as_failing(&mut namespaces, &leader.unwritten);
 
-        let follows_undo = leader.removals.is_some() && self.follows_undo();
-        let details = Details {
-            remark: remark.as_deref(),
+        let suspended = caches.catalog.suspended_part(name);
+        let state = ClassNow {
+            name,
+            generation: class.metadata.generation.unwrap_or_default(),
+            accepted,
             suspended: suspended.as_deref(),
+            removals: leader.removals,
+            selection,
+            rollout: (standing.state.clone(), wait),
+            instance: &caches.settings.config.instance,
+            elsewhere: &usage.elsewhere,
+            remark: remark.as_deref(),
             unwritten: unwritten.as_deref(),
-            follows_undo,
+            follows_undo: leader.removals.is_some() && self.follows_undo(),
         };
-        let mut status = status_with(before.as_ref(), &state, &namespaces, details, now);
+        let mut status = updated_status(before.as_ref(), &state, &namespaces, now);
         status.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
         status.conditions.extend(messages.canaries_healthy());
 
@@ -422,9 +418,9 @@ impl<'a> ClassPass<'a> {
     }
 
     /// The namespaces that wait for the label of the class. It is not ready before they have it.
-    fn unlabelled(&self, state: &ClassNow<'_>) -> Vec<NamespaceSummary> {
+    fn unlabelled(&self, selection: Option<&Selection>) -> Vec<NamespaceSummary> {
         let mut summary = NamespaceSummary::default();
-        if state.selection.as_ref().is_some_and(|selection| selection.refused.is_some()) {
+        if selection.is_some_and(|selection| selection.refused.is_some()) {
             summary.ready = Some(false);
             summary.reason = Remark::SelectionRefused.to_string();
         }

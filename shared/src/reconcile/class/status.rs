@@ -22,8 +22,8 @@ pub struct ClassNow<'a> {
     pub generation: i64,
     /// The condition `Accepted`, from [`crate::class::validate`].
     pub accepted: Assessment,
-    /// Whether it, or a class that it includes, has the annotation `nsclass.io/suspend: "true"`.
-    pub suspended: bool,
+    /// The class that has the annotation `nsclass.io/suspend: "true"`: this one, or one that it includes.
+    pub suspended: Option<&'a str>,
     /// Namespaces that wait for their objects to be removed.
     pub removals: Option<Waits>,
     /// What its `namespaceSelector` does, if it has one.
@@ -34,6 +34,12 @@ pub struct ClassNow<'a> {
     pub instance: &'a str,
     /// Namespaces in our scope that another instance manages, with the name of that instance (scope.md S35).
     pub elsewhere: &'a [(String, String)],
+    /// For the condition `RolledOut`: the cause of a halt, or a note about the canaries.
+    pub remark: Option<&'a str>,
+    /// Why a binding cannot be written.
+    pub unwritten: Option<&'a str>,
+    /// Whether the removals that wait can be those of an undo.
+    pub follows_undo: bool,
 }
 
 /// The namespaces that a class selects.
@@ -47,42 +53,12 @@ pub struct Selection {
     pub refused: Option<String>,
 }
 
-/// Updates the status of a class. `namespaces` are those that request it. The condition `RolledOut` gets the `remark`:
-/// the cause of a halt, or a note about the canaries.
-pub fn updated_status(
-    before: Option<&ClassStatus>,
-    class: &ClassNow<'_>,
-    namespaces: &[NamespaceSummary],
-    remark: Option<&str>,
-    now: Timestamp,
-) -> ClassStatus {
-    status_with(
-        before,
-        class,
-        namespaces,
-        Details { remark, suspended: None, unwritten: None, follows_undo: false },
-        now,
-    )
-}
-
-/// What the messages need beyond [`ClassNow`], which cannot grow.
-#[derive(Clone, Copy)]
-pub(super) struct Details<'a> {
-    pub(super) remark: Option<&'a str>,
-    /// The class that is suspended. It can be an included one.
-    pub(super) suspended: Option<&'a str>,
-    /// Why a binding cannot be written.
-    pub(super) unwritten: Option<&'a str>,
-    /// Whether the removals that wait can be those of an undo.
-    pub(super) follows_undo: bool,
-}
-
-/// Namespaces that have left the scope are named in the messages, and count nowhere else.
-pub(super) fn status_with(
+/// Updates the status of a class. `all` are the namespaces that request it. Those that have left the scope are named in
+/// the messages, and count nowhere else.
+pub(super) fn updated_status(
     before: Option<&ClassStatus>,
     class: &ClassNow<'_>,
     all: &[NamespaceSummary],
-    Details { remark, suspended, unwritten, follows_undo }: Details<'_>,
     now: Timestamp,
 ) -> ClassStatus {
     let namespaces: Vec<&NamespaceSummary> = all.iter().filter(|summary| !summary.has_left_scope()).collect();
@@ -107,9 +83,10 @@ pub(super) fn status_with(
         NamespaceCounts { total: count(namespaces.len()), ready: count(ready_count), failing: count(failing.len()) };
     status.exceptions = namespaces.iter().map(|namespace| namespace.exceptions).sum();
 
-    let usage = health::ClassNamespaces { namespaces: &namespaces, failing: &failing, unwritten, left };
-    let rolled_out = rolled_out(class, &usage, remark);
-    let health::Health { ready, reconciling, stalled } = health::of(class, &usage, suspended, &rolled_out);
+    let usage =
+        health::ClassNamespaces { namespaces: &namespaces, failing: &failing, unwritten: class.unwritten, left };
+    let rolled_out = rolled_out(class, &usage);
+    let health::Health { ready, reconciling, stalled } = health::of(class, &usage, &rolled_out);
 
     // The other conditions are added only when they are first needed. The type can contain the name of the
     // instance, so that instances do not overwrite each other's conditions.
@@ -122,7 +99,7 @@ pub(super) fn status_with(
         (conditions::ROLLED_OUT.to_owned(), rolled_out, progress.is_some()),
         (
             conditions::REMOVALS_WAITING.to_owned(),
-            removals(class.name, class.removals, follows_undo),
+            removals(class.name, class.removals, class.follows_undo),
             class.removals.is_some(),
         ),
         (
@@ -162,11 +139,12 @@ fn selected(selection: Option<&Selection>) -> Assessment {
     Assessment { status: Some(true), reason: Remark::SelectorsOverlap.to_string(), message }
 }
 
-fn rolled_out(class: &ClassNow<'_>, usage: &health::ClassNamespaces<'_>, cause: Option<&str>) -> Assessment {
+fn rolled_out(class: &ClassNow<'_>, usage: &health::ClassNamespaces<'_>) -> Assessment {
     let (RolloutState { progress, .. }, wait) = &class.rollout;
+    let cause = class.remark;
     let scope_note = left_scope_note(usage.left);
     let remark = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
-    let is_suspended = class.suspended;
+    let is_suspended = class.suspended.is_some();
     let class = class.name;
     let reached = match progress.as_ref().map_or(0, |progress| progress.step) {
         0 => "the canaries".to_owned(),
@@ -313,7 +291,10 @@ mod tests {
             name: "std",
             generation: 2,
             accepted,
-            suspended: false,
+            suspended: None,
+            remark: None,
+            unwritten: None,
+            follows_undo: false,
             removals: None,
             selection: None,
             rollout: (RolloutState::default(), Wait::Over),
@@ -325,11 +306,11 @@ mod tests {
     #[test]
     fn the_message_names_the_first_few_failing_namespaces_and_counts_the_rest() {
         let bindings: Vec<_> = ["e", "d", "c", "b", "a", "z"].iter().map(|n| summary(n, *n == "z")).collect();
-        let status = updated_status(None, &accepted(), &bindings, None, Timestamp::UNIX_EPOCH);
+        let status = updated_status(None, &accepted(), &bindings, Timestamp::UNIX_EPOCH);
         assert_eq!(status.namespaces, NamespaceCounts { total: 6, ready: 1, failing: 5 });
         let ready = get_condition(&status.conditions, "Ready").unwrap();
         insta::assert_snapshot!(ready.message, @"5 of 6 namespaces are not ready: a (NotOwned), b (NotOwned), c (NotOwned) and 2 more");
-        let again = updated_status(Some(&status), &accepted(), &bindings, None, Timestamp::MAX);
+        let again = updated_status(Some(&status), &accepted(), &bindings, Timestamp::MAX);
         assert_eq!(again, status, "nothing new writes nothing");
     }
 
@@ -352,10 +333,9 @@ mod tests {
             ),
             (class(Wait::Halted(vec!["a".into()])), has(new, false), ["False", "False", "True"]),
             (ClassNow { accepted: invalid, ..class(Wait::Applying) }, has(old, true), ["False", "False", "True"]),
-            (ClassNow { suspended: true, ..class(Wait::Applying) }, has(old, true), ["False", "False", "False"]),
+            (ClassNow { suspended: Some("std"), ..class(Wait::Applying) }, has(old, true), ["False", "False", "False"]),
         ] {
-            let status =
-                updated_status(None, &class, &[has(new, true), namespace.clone()], None, Timestamp::UNIX_EPOCH);
+            let status = updated_status(None, &class, &[has(new, true), namespace.clone()], Timestamp::UNIX_EPOCH);
             let said = ["Ready", "Reconciling", "Stalled"]
                 .map(|kind| &get_condition(&status.conditions, kind).unwrap().status);
             assert_eq!(said, expected, "{class:?} with {namespace:?}");
@@ -365,12 +345,12 @@ mod tests {
     #[test]
     fn c47_the_condition_counts_waiting_namespaces_and_says_how_to_stop_or_speed_up() {
         let removals = Some(Waits { namespaces: 12, until: Timestamp::from_second(1_800_000_000).unwrap() });
-        let status = updated_status(None, &ClassNow { removals, ..accepted() }, &[], None, Timestamp::UNIX_EPOCH);
+        let status = updated_status(None, &ClassNow { removals, ..accepted() }, &[], Timestamp::UNIX_EPOCH);
         let said = get_condition(&status.conditions, "RemovalsWaiting").unwrap();
         insta::assert_snapshot!(said.message, @"12 namespaces wait for the objects of this class to be removed; the last one is due at 2027-01-15T08:00Z. To stop this, undo the change; to speed it up, run nsclass allow-removals std --for 1h");
-        let over = updated_status(Some(&status), &accepted(), &[], None, Timestamp::MAX);
+        let over = updated_status(Some(&status), &accepted(), &[], Timestamp::MAX);
         assert_eq!(get_condition(&over.conditions, "RemovalsWaiting").unwrap().status, "False");
-        let never = updated_status(None, &accepted(), &[], None, Timestamp::UNIX_EPOCH);
+        let never = updated_status(None, &accepted(), &[], Timestamp::UNIX_EPOCH);
         assert!(get_condition(&never.conditions, "RemovalsWaiting").is_none());
     }
 
@@ -378,18 +358,14 @@ mod tests {
     fn s35_namespaces_of_another_instance_are_reported_in_a_condition_of_our_own() {
         let elsewhere: Vec<_> = ["d", "c", "b", "a"].map(|name| (name.to_owned(), "green".to_owned())).into();
         let overlaps = ClassNow { elsewhere: &elsewhere, ..accepted() };
-        let status = updated_status(None, &overlaps, &[], None, Timestamp::UNIX_EPOCH);
+        let status = updated_status(None, &overlaps, &[], Timestamp::UNIX_EPOCH);
         let said = get_condition(&status.conditions, "OtherInstance.blue").unwrap();
         insta::assert_snapshot!(said.message, @"instance blue skips namespaces that another instance manages: a (by green), b (by green), c (by green) and 1 more; exclude them from the scope of one of the instances");
         let theirs = ClassNow { instance: "green", ..accepted() };
-        assert_eq!(
-            updated_status(Some(&status), &theirs, &[], None, Timestamp::MAX),
-            status,
-            "the other leaves it as it is"
-        );
-        let over = updated_status(Some(&status), &accepted(), &[], None, Timestamp::MAX);
+        assert_eq!(updated_status(Some(&status), &theirs, &[], Timestamp::MAX), status, "the other leaves it as it is");
+        let over = updated_status(Some(&status), &accepted(), &[], Timestamp::MAX);
         assert_eq!(get_condition(&over.conditions, "OtherInstance.blue").unwrap().status, "False");
-        let never = updated_status(None, &accepted(), &[], None, Timestamp::UNIX_EPOCH);
+        let never = updated_status(None, &accepted(), &[], Timestamp::UNIX_EPOCH);
         assert!(get_condition(&never.conditions, "OtherInstance.blue").is_none());
     }
 
@@ -397,12 +373,12 @@ mod tests {
     fn s60_a_class_names_the_namespaces_that_wait_for_a_licence() {
         let waits = |name: &str| NamespaceSummary { reason: "LicenceRequired".into(), ..summary(name, false) };
         let waiting = [waits("b"), waits("a"), summary("c", false)];
-        let status = updated_status(None, &accepted(), &waiting, None, Timestamp::UNIX_EPOCH);
+        let status = updated_status(None, &accepted(), &waiting, Timestamp::UNIX_EPOCH);
         let said = get_condition(&status.conditions, "LicenceRequired").unwrap();
         insta::assert_snapshot!(said.message, @"namespaces wait for a licence: a, b. Remedy: create a Secret with a valid licence and the label nsclass.io/licence in the operator's namespace; nsclass licence show checks it.");
-        let over = updated_status(Some(&status), &accepted(), &[], None, Timestamp::MAX);
+        let over = updated_status(Some(&status), &accepted(), &[], Timestamp::MAX);
         assert_eq!(get_condition(&over.conditions, "LicenceRequired").unwrap().status, "False");
-        let never = updated_status(None, &accepted(), &[], None, Timestamp::UNIX_EPOCH);
+        let never = updated_status(None, &accepted(), &[], Timestamp::UNIX_EPOCH);
         assert!(get_condition(&never.conditions, "LicenceRequired").is_none());
     }
 

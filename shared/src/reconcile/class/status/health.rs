@@ -34,12 +34,7 @@ impl ClassNamespaces<'_> {
     }
 }
 
-pub(super) fn of(
-    class: &ClassNow<'_>,
-    usage: &ClassNamespaces<'_>,
-    suspended: Option<&str>,
-    rolled_out: &Assessment,
-) -> Health {
+pub(super) fn of(class: &ClassNow<'_>, usage: &ClassNamespaces<'_>, rolled_out: &Assessment) -> Health {
     let (state, wait) = &class.rollout;
     let namespaces = usage.namespaces;
     let total = namespaces.len();
@@ -58,8 +53,8 @@ pub(super) fn of(
     } else {
         Some((Remark::NotAccepted, class.accepted.message.clone()))
     };
-    let ready = ready(class, usage, suspended.unwrap_or(class.name), underway.as_deref());
-    let can_advance = stalled.is_none() && !class.suspended;
+    let ready = ready(class, usage, underway.as_deref());
+    let can_advance = stalled.is_none() && class.suspended.is_none();
     let reconciling = if can_advance { underway.map(|text| (Remark::Applying, text)) } else { None };
 
     let condition = |cause: Option<(Remark, String)>| match cause {
@@ -69,11 +64,11 @@ pub(super) fn of(
     Health { reconciling: condition(reconciling), stalled: condition(stalled), ready }
 }
 
-fn ready(class: &ClassNow<'_>, usage: &ClassNamespaces<'_>, suspended: &str, underway: Option<&str>) -> Assessment {
+fn ready(class: &ClassNow<'_>, usage: &ClassNamespaces<'_>, underway: Option<&str>) -> Assessment {
     let total = usage.namespaces.len();
     let failing = usage.failing;
 
-    let (status, reason, message) = if class.suspended {
+    let (status, reason, message) = if let Some(suspended) = class.suspended {
         let message = format!(
             "NamespaceClass {suspended} has the annotation nsclass.io/suspend, so nothing is written in the namespaces of this \
              class; to go on, run nsclass resume {suspended}"
