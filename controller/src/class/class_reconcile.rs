@@ -25,11 +25,13 @@ use nsclass_shared::{
     reason::{Reason, Remark},
     reconcile::{
         class::{
-            Caches, ClassOutcome, ClassPass, KeptRevisions, Leader, status::FinalizerChange, without_stored_revision,
+            Caches, ClassOutcome, ClassPass, KeptRevisions, LeaderFacts, status::FinalizerChange,
+            without_stored_revision,
         },
         namespace::{Basis, Refusal},
     },
     rollout::Checkpoint,
+    rollout::history::RolloutHistory,
     runtime::{Unscoped, WATCH_SECONDS, follow_watch, sentence, watch_own},
 };
 use serde_json::{Value, json};
@@ -231,11 +233,12 @@ async fn reconcile(context: &Context, memory: &ClassMemory, name: &str) -> Resul
     }
 
     let kinds = classes::kinds_of(pass.last(), &context.kinds).await?;
-    let mut leader = leader_facts(context, name);
-    if pass.needs_checkpoint() {
-        let namespace = &settings.config.operator_namespace;
-        leader.history = context.classes.revisions.history(namespace, name).await?;
-    }
+    let history = if pass.needs_checkpoint() {
+        context.classes.revisions.history(&settings.config.operator_namespace, name).await?
+    } else {
+        RolloutHistory::default()
+    };
+    let mut leader = leader_facts(context, name, history);
     let awaited = pass.awaited(&kinds, &leader);
     leader.unhealthy = super::canaries::unhealthy(context, awaited).await;
 
@@ -297,14 +300,17 @@ async fn change_finalizer(
     }
 }
 
-/// The inputs of a pass that exist only in the leader's memory.
-fn leader_facts(context: &Context, class: &str) -> Leader {
-    let mut leader = Leader::default();
-    leader.removals = context.removals.waits(class);
-    leader.selecting.clone_from(&context.selections.classes());
-    leader.label_refused.clone_from(&lock(&context.selections.refused));
-    leader.unwritten = context.failed_writes().lasting_bindings();
-    leader
+/// The inputs of a pass that are not in the caches.
+fn leader_facts(context: &Context, class: &str, history: RolloutHistory) -> LeaderFacts {
+    LeaderFacts {
+        removals: context.removals.waits(class),
+        selecting: context.selections.classes().clone(),
+        label_refused: lock(&context.selections.refused).clone(),
+        history,
+        // Which objects are awaited depends on the other facts.
+        unhealthy: Vec::new(),
+        unwritten: context.failed_writes().lasting_bindings(),
+    }
 }
 
 /// Stores the revisions, schedules the next reconcile, and writes the status if that is due.

@@ -57,7 +57,7 @@ pub struct Caches<'a> {
 
 /// What the leader knows besides its caches.
 #[derive(Clone, Debug, Default)]
-pub struct Leader {
+pub struct LeaderFacts {
     /// The namespaces that wait to lose the objects of the class.
     pub removals: Option<Waits>,
     /// All classes whose selectors take effect, by name.
@@ -175,7 +175,7 @@ impl<'a> ClassPass<'a> {
     }
 
     /// The objects to read before [`Self::outcome`]. There are some only during the step of the canaries.
-    pub fn awaited(&self, kinds: &dyn Kinds, leader: &Leader) -> &[Awaited] {
+    pub fn awaited(&self, kinds: &dyn Kinds, leader: &LeaderFacts) -> &[Awaited] {
         let is_due = self.class_in_canary_step(&self.stored_rollout(leader).state).is_some()
             && !self.is_frozen(&self.latest.accepted(self.caches.settings, kinds));
         if is_due { &self.usage.awaited } else { &[] }
@@ -191,7 +191,7 @@ impl<'a> ClassPass<'a> {
     }
 
     /// Judges the class, takes the next step of its rollout, and sums up its namespaces.
-    pub fn outcome(&self, kinds: &dyn Kinds, leader: &Leader, now: Timestamp) -> ClassOutcome {
+    pub fn outcome(&self, kinds: &dyn Kinds, leader: &LeaderFacts, now: Timestamp) -> ClassOutcome {
         let Self { caches, class, name, latest, usage, stored: before, .. } = self;
         let accepted = latest.accepted(caches.settings, kinds);
         let is_accepted = accepted.status == Some(true);
@@ -336,7 +336,7 @@ impl<'a> ClassPass<'a> {
 
     /// The rollout of a class that was created again. A frozen class needs it too, or a new namespace would get its
     /// spec as soon as that can be applied.
-    fn resumed_rollout(&self, leader: &Leader) -> Option<Standing> {
+    fn resumed_rollout(&self, leader: &LeaderFacts) -> Option<Standing> {
         if !self.needs_checkpoint() {
             return None;
         }
@@ -344,7 +344,7 @@ impl<'a> ClassPass<'a> {
     }
 
     /// The rollout as the status has it, or else as the stored revisions have it.
-    fn stored_rollout(&self, leader: &Leader) -> Standing {
+    fn stored_rollout(&self, leader: &LeaderFacts) -> Standing {
         let Self { name, latest, usage, stored, .. } = self;
         let standing = stored.as_ref().map(Standing::of).unwrap_or_default();
         let (Some(rollout), None) = (&latest.rollout, standing.state.revision) else { return standing };
@@ -359,7 +359,7 @@ impl<'a> ClassPass<'a> {
     }
 
     /// What is wrong in the canaries, as long as their health counts.
-    fn unhealthy(&self, state: &RolloutState, leader: &Leader) -> Option<Vec<Unhealthy>> {
+    fn unhealthy(&self, state: &RolloutState, leader: &LeaderFacts) -> Option<Vec<Unhealthy>> {
         let class = self.class_in_canary_step(state)?;
         let behind = self.canaries().filter_map(|canary| canaries::unless_applied(canary, class, self.latest.revision));
         let mut faults: Vec<_> = behind.chain(leader.unhealthy.iter().cloned()).collect();
@@ -405,7 +405,7 @@ impl<'a> ClassPass<'a> {
     }
 
     /// Each instance with a namespace of the class writes its status, but only the one that manages the canaries can read their objects.
-    fn is_step_of_other_instance(&self, leader: &Leader) -> bool {
+    fn is_step_of_other_instance(&self, leader: &LeaderFacts) -> bool {
         let managed = || self.canaries().filter(|canary| !canary.has_left_scope());
         managed().next().is_some()
             && managed().all(|canary| self.caches.scope.verdict(&canary.namespace) != Verdict::InScope)

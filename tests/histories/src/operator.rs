@@ -27,7 +27,7 @@ use nsclass_shared::{
     kinds::Scope,
     names::{CLASS_LABEL, FINALIZER, FIRST_NUMBER_ANNOTATION, RENDERED_ANNOTATION, SELECTED_ANNOTATION},
     reconcile::{
-        class::{Awaited, Caches, ClassPass, KeptRevisions, Leader, status::FinalizerChange},
+        class::{Awaited, Caches, ClassPass, KeptRevisions, LeaderFacts, status::FinalizerChange},
         namespace::{
             Basis, Cluster, Confirmation, Desired, Lookups, ObjectRef, Outcome, Paces, Progress, RuntimeFacts, Search,
             Situation, Step, Subject, Suspect, Trial, Wanted, damage, reconcile,
@@ -197,8 +197,8 @@ impl Operator {
         let caches = Caches { catalog: &self.classes, scope, settings: &self.settings };
         let bindings = self.servers.values().filter_map(Server::known_binding);
         let pass = ClassPass::begin(caches, &class, |visit| bindings.for_each(|binding| visit(binding)));
-        let mut leader = Leader::default();
-        (leader.removals, leader.selecting) = (self.paces.waits(name), self.selecting());
+        let mut leader =
+            LeaderFacts { removals: self.paces.waits(name), selecting: self.selecting(), ..LeaderFacts::default() };
         if pass.needs_checkpoint() {
             leader.history = RolloutHistory::of(self.history.get(name).into_iter().flatten().map(Arc::as_ref));
         }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use kube::{ResourceExt, core::DynamicObject};
 
-use super::{Awaited, Caches, Leader};
+use super::{Awaited, Caches, LeaderFacts};
 use crate::{
     api::{BindingSpec, BindingStatus, Failures, NamespaceClassBinding, conditions, get_condition},
     catalog::{ParsedClass, class_of, is_suspended},
@@ -99,7 +99,7 @@ impl ClassUsage {
                 && latest.rollout.is_some()
                 && let Some(failures) = binding.status.as_ref().and_then(BindingStatus::current_failures)
             {
-                usage.failures.insert(name.clone(), failures);
+                usage.failures.insert(name.clone(), failures.clone());
             }
 
             if asks_for_class && has_left_scope(caches, binding) {
@@ -261,7 +261,7 @@ pub fn awaits_label(namespace: &WatchedNamespace, selector: &Selector) -> bool {
 }
 
 /// What the selector of a class does, if it has one.
-pub(super) fn selection(scope: &Snapshot, name: &str, leader: &Leader) -> Option<Selection> {
+pub(super) fn selection(scope: &Snapshot, name: &str, leader: &LeaderFacts) -> Option<Selection> {
     let own_class = leader.selecting.get(name)?;
     let mut selection = Selection { refused: leader.label_refused.clone(), ..Selection::default() };
     for namespace in scope.namespaces() {
