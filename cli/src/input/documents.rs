@@ -371,13 +371,6 @@ impl Document {
         format!("{}: NamespaceClass {class}: {finding}", self.place(&finding.path))
     }
 
-    /// The same for an error from the catalog of classes. Its released type keeps errors only as text, whose first word
-    /// is the path of the field.
-    pub(crate) fn locate(&self, class: &str, error: &str) -> String {
-        let path = error.split([' ', ':']).next().unwrap_or_default();
-        format!("{}: NamespaceClass {class}: {error}", self.place(path))
-    }
-
     /// `FILE:LINE` of a field such as `spec.resources[0].kind`, or of its nearest parent that exists.
     pub(crate) fn place(&self, path: &str) -> String {
         self.source.at(self.line_of(path).unwrap_or(1))

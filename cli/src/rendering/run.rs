@@ -16,7 +16,7 @@ use nsclass_shared::{
     api::NamespaceClass,
     catalog::{Catalog, ClassSnapshot, class_label, class_of, selecting},
     class::{
-        CompiledClass, CompiledItem, ReadClass,
+        CompiledClass, CompiledItem, ReadClass, Unreadable,
         finding::{Finding, Reason},
         render::{RenderedItems, RenderedObject},
         schema::{add_mistakes, as_warnings, nearest},
@@ -146,7 +146,7 @@ impl<'a> Run<'a> {
                         self.error(&document.locate_field(name, &error));
                     }
                 }
-                Err(error) => self.error(&document.locate(name, &error)),
+                Err(error) => self.error(&document.locate_finding(name, &error.into())),
             }
         }
 
@@ -161,9 +161,10 @@ impl<'a> Run<'a> {
         checked
     }
 
-    fn compose(&self, name: &str, document: &Document) -> Result<ReadClass<'static>, String> {
-        ReadClass::of_value(name, document.value["spec"].clone()).map_err(|error| error.to_string())?;
-        let stored = self.catalog.get(name).ok_or("it cannot be read")?;
+    /// The class with those that it includes.
+    fn compose(&self, name: &str, document: &Document) -> Result<ReadClass<'static>, Unreadable> {
+        let own = ReadClass::of_value(name, document.value["spec"].clone())?;
+        let Some(stored) = self.catalog.get(name) else { return Ok(own) };
         let composed = self.catalog.composed(&stored, &self.settings.guarded).compiled?;
         Ok(ReadClass { compiled: Arc::unwrap_or_clone(composed) })
     }

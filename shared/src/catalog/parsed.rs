@@ -8,7 +8,7 @@ use crate::{
     api::{Assessment, Literal, Revision, Rollout},
     catalog::ClassFacts,
     class::{
-        CompiledClass, ReadClass, compose,
+        CompiledClass, ReadClass, Unreadable, compose,
         finding::{Finding, sentences},
         guarded::GuardedKeys,
     },
@@ -23,7 +23,7 @@ pub struct ParsedClass {
     /// The fields of its spec except the items, or `None` if the spec cannot be read.
     pub facts: Option<ClassFacts>,
     /// Its compiled items, or why the spec cannot be read.
-    pub compiled: Result<Arc<CompiledClass<'static>>, String>,
+    pub compiled: Result<Arc<CompiledClass<'static>>, Unreadable>,
     /// How its edits reach the namespaces.
     pub rollout: Option<Rollout>,
     /// Its revision.
@@ -38,7 +38,7 @@ impl ParsedClass {
     pub fn of(name: &str, generation: i64, spec: &Value) -> Self {
         let revision = Revision::of_spec(&spec_of_revision(spec));
         match ReadClass::of_value(name, spec.clone()) {
-            Err(error) => Self { facts: None, compiled: Err(error.to_string()), rollout: None, revision },
+            Err(error) => Self { facts: None, compiled: Err(error), rollout: None, revision },
             Ok(mut class) => {
                 class.compiled.specs.insert(name.to_owned(), revision);
                 let facts = Some(ClassFacts::of_spec(generation, class.settings()));
@@ -72,15 +72,13 @@ impl ParsedClass {
 
     /// The condition `Accepted`, of a class with those that it includes.
     pub fn accepted(&self, settings: &Settings, kinds: &dyn Kinds) -> Assessment {
-        let (status, reason, message) = match self.errors(settings, kinds) {
-            Ok(errors) if errors.is_empty() => (
-                true,
-                Remark::Valid,
-                "the class, its templates and its kinds are allowed; fields are checked when they are applied"
-                    .to_owned(),
-            ),
-            Ok(errors) => (false, Remark::Invalid, sentences(&errors)),
-            Err(why) => (false, Remark::Invalid, why),
+        let errors = self.errors(settings, kinds);
+        let (status, reason, message) = if errors.is_empty() {
+            let message =
+                "the class, its templates and its kinds are allowed; fields are checked when they are applied";
+            (true, Remark::Valid, message.to_owned())
+        } else {
+            (false, Remark::Invalid, sentences(&errors))
         };
         Assessment { status: Some(status), reason: reason.to_string(), message }
     }
@@ -91,14 +89,19 @@ impl ParsedClass {
     }
 
     /// Why the class is not accepted: the errors in it, or why it cannot be read.
-    pub(crate) fn errors(&self, settings: &Settings, kinds: &dyn Kinds) -> Result<Vec<Finding>, String> {
-        let findings = self.compiled.clone()?.validate(&settings.policy, kinds, &settings.guarded);
-        Ok(findings.into_iter().filter(Finding::is_error).collect())
+    pub(crate) fn errors(&self, settings: &Settings, kinds: &dyn Kinds) -> Vec<Finding> {
+        match &self.compiled {
+            Ok(class) => {
+                let findings = class.validate(&settings.policy, kinds, &settings.guarded);
+                findings.into_iter().filter(Finding::is_error).collect()
+            }
+            Err(unreadable) => vec![unreadable.clone().into()],
+        }
     }
 
     /// Its settings and items, or the errors that stop the whole class.
     pub(crate) fn usable(&self, guarded: &GuardedKeys) -> Result<(ClassFacts, Arc<CompiledClass<'static>>), String> {
-        let class = self.compiled.clone()?;
+        let class = self.compiled.clone().map_err(|unreadable| unreadable.to_string())?;
         let faults = class.faults(guarded);
         if faults.is_empty() { Ok((self.facts.unwrap_or_default(), class)) } else { Err(sentences(&faults)) }
     }

@@ -20,7 +20,7 @@ struct Class {
     object: Arc<DynamicObject>,
     own: ParsedClass,
     composed: ParsedClass,
-    errors: Vec<String>,
+    errors: Vec<Finding>,
 }
 
 impl ClassSnapshot {
@@ -41,10 +41,7 @@ impl ClassSnapshot {
         let all: Vec<_> =
             snapshot.0.values().map(|class| composed(&snapshot, &class.object, &settings.guarded, missing)).collect();
         for (class, composed) in snapshot.0.values_mut().zip(all) {
-            class.errors = match composed.errors(settings, kinds) {
-                Ok(errors) => errors.iter().map(Finding::to_string).collect(),
-                Err(why) => vec![why],
-            };
+            class.errors = composed.errors(settings, kinds);
             class.composed = composed;
         }
         snapshot
@@ -61,7 +58,7 @@ impl ClassSnapshot {
     }
 
     /// What is wrong with a class.
-    pub fn errors(&self, class: &str) -> &[String] {
+    pub fn errors(&self, class: &str) -> &[Finding] {
         self.0.get(class).map_or(&[], |class| &class.errors)
     }
 

@@ -36,6 +36,12 @@ impl From<serde_json::Error> for Unreadable {
     }
 }
 
+impl From<Unreadable> for Finding {
+    fn from(Unreadable(why): Unreadable) -> Self {
+        Self::of_class(Reason::ClassInvalid, &FieldPath::of(["spec"]), why, "correct the class")
+    }
+}
+
 impl Unreadable {
     /// The error, without path and remedy.
     pub fn why(&self) -> &str {

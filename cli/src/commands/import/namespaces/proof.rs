@@ -63,7 +63,7 @@ pub(super) fn import<'p>(platform: &'p Platform, name: &str) -> Result<Import<'p
 
         let class_object = serde_json::from_value(import.class.object.clone())?;
         let classes = Classes::new(&[(name.to_owned(), class_object)].into(), &environment);
-        let errors = classes.catalog.errors(name);
+        let errors: Vec<String> = classes.catalog.errors(name).iter().map(ToString::to_string).collect();
         ensure!(errors.is_empty(), "the class would not be valid: {}. Name fewer kinds", errors.join("; "));
 
         let wrong_count_before = wrong_objects.len();

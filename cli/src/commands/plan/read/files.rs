@@ -15,6 +15,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::NamespaceClass,
+    class::finding::Finding,
     class::{
         missing::SelectorField,
         schema::{Document as SchemaDocument, Schemas},
@@ -51,9 +52,9 @@ pub(crate) struct Files {
     pub(crate) skipped: BTreeMap<String, usize>,
 }
 
-/// Classes with an error each, which begins with the path of its field.
+/// Classes with an error each.
 #[derive(Debug)]
-pub(crate) struct InvalidClasses(pub(crate) Vec<(String, String)>);
+pub(crate) struct InvalidClasses(pub(crate) Vec<(String, Finding)>);
 
 impl fmt::Display for InvalidClasses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -186,7 +187,7 @@ impl Files {
     pub(crate) fn locate(&self, error: Error) -> Error {
         let Some(InvalidClasses(errors)) = error.downcast_ref() else { return error };
         let lines: Option<Vec<_>> =
-            errors.iter().map(|(name, error)| Some(self.classes.get(name)?.locate(name, error))).collect();
+            errors.iter().map(|(name, error)| Some(self.classes.get(name)?.locate_finding(name, error))).collect();
         lines.map_or(error, |lines| anyhow!(lines.join("\nerror: ")))
     }
 

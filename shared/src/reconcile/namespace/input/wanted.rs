@@ -387,8 +387,7 @@ impl<'a> Wanted<'a> {
         }
 
         let latest = catalog.composed(&class, &settings.guarded);
-        version.revision() == Some(latest.revision)
-            && latest.errors(settings, lookups.kinds).is_ok_and(|errors| errors.is_empty())
+        version.revision() == Some(latest.revision) && latest.errors(settings, lookups.kinds).is_empty()
     }
 }
 
