@@ -68,17 +68,12 @@ impl Candidate {
     /// Takes part in leader election until `shutdown`. Then it refuses new writes, waits for those in progress, and
     /// releases the lease.
     ///
+    /// It only watches the Lease until `may_lead` is set. The time spent watching counts towards the expiry of a dead
+    /// leader's lease.
+    ///
     /// # Errors
     /// The leadership was lost, so the process must exit.
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let may_lead = Latch::default();
-        may_lead.set();
-        self.run_after(may_lead, shutdown).await
-    }
-
-    /// Like [`Self::run`], but only watches the Lease until `may_lead` is set. The time spent watching counts towards
-    /// the expiry of a dead leader's lease.
-    pub(crate) async fn run_after(self, may_lead: Latch, shutdown: CancellationToken) -> anyhow::Result<()> {
+    pub async fn run(self, may_lead: Latch, shutdown: CancellationToken) -> anyhow::Result<()> {
         // If this task panics, the lease is no longer renewed, so writes must stop then too.
         let _closed_at_the_end = self.guard.closes_on_drop();
         let mut elector = Elector::new(&self.identity, self.timing);

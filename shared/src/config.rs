@@ -114,7 +114,7 @@ impl Config {
     pub fn own_objects(&self, configuration: &str) -> OwnObjects {
         let certificates = &self.certificates;
         OwnObjects {
-            lease: crate::names::controller_lease(&self.instance),
+            instance: self.instance.clone(),
             configuration: configuration.to_owned(),
             template: certificates.template_config_map(),
             secrets: [certificates.authority_secret(), certificates.serving_secret()],

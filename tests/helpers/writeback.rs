@@ -12,7 +12,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::{GitProvider, GitTarget, WatchRule},
-    class::rights::own::{Grant, WritebackGrant},
+    class::rights::own::Grant,
     config::Config,
     names::{controller_lease, writeback_lease},
 };
@@ -98,7 +98,7 @@ impl Stage {
         let own = Config::parse(&config)?.own_objects(&self.name("webhooks"));
         ensure_namespace(&self.cp.admin(), OPERATOR_NAMESPACE).await?;
         let account = self.name("controller");
-        let more = [self.reads(), WritebackGrant::Lease.rules(&self.name("one"))].concat();
+        let more = [self.reads(), Grant::WritebackLease.rules(&own)].concat();
         self.cp.apply_yaml(&manifests(&Self::grants(), &own, [OPERATOR_NAMESPACE, &account], &more)).await?;
         let identity = Some(self.cp.service_account(OPERATOR_NAMESPACE, &account).await?);
         Operator::start_with_programs(self.cp, OperatorOptions { config, args, identity }, programs).await

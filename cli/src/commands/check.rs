@@ -107,7 +107,7 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
     report.add(subject.controller_has_rights(&config, has_writer).await)?;
     report.add(subject.webhook_has_rights(&config).await)?;
     if let Some(account) = &writer {
-        report.add(subject.writer_has_rights(account).await)?;
+        report.add(subject.writer_has_rights(&config, account).await)?;
         report.add(subject.writer_leads().await)?;
     }
 

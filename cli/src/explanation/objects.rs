@@ -198,7 +198,7 @@ async fn labelled_of_kind(
         let identity = ObjectIdentity::new(&kind, Some(namespace), &name);
         let live = with_content(&object);
         // The label alone is no proof, because other controllers copy labels to their own objects.
-        if live.ownership(&identity, namespace, "") == Ownership::Ours {
+        if live.ownership(None, &identity, namespace, "") == Ownership::Ours {
             objects.push(InspectedObject::listed(identity, resource, live));
         }
     }
@@ -280,7 +280,8 @@ impl InspectedObject {
         match &self.live {
             Err(Missing::Object) => Some("deleted"),
             Ok(live)
-                if live.uid != entry.uid && live.ownership(&self.object.identity, namespace, "") != Ownership::Ours =>
+                if live.uid != entry.uid
+                    && live.ownership(None, &self.object.identity, namespace, "") != Ownership::Ours =>
             {
                 Some("replaced by an object of others")
             }
@@ -301,7 +302,7 @@ impl InspectedObject {
             faults.push(format!("it is being deleted and waits for finalizers: {}", live.finalizers.join(", ")));
         }
         let recorded_uid = self.entry.as_ref().map(|entry| entry.uid.as_str());
-        let ownership = live.ownership_given(recorded_uid, &self.object.identity, namespace, "");
+        let ownership = live.ownership(recorded_uid, &self.object.identity, namespace, "");
         if ownership != Ownership::Ours && !self.is_default_account() {
             faults.push(format!("it belongs to somebody else ({})", live.held_by()));
         }

@@ -116,7 +116,7 @@ async fn start(
     let standing = context.standing.clone();
     let candidate = Candidate { lease, identity, timing, guard, standing, metrics: context.metrics.leader.clone() };
     let may_lead = Latch::default();
-    tasks.spawn("lease", candidate.run_after(may_lead.clone(), shutdown.clone()));
+    tasks.spawn("lease", candidate.run(may_lead.clone(), shutdown.clone()));
 
     tasks.spawn("follow the scope", {
         let changes = context.scope.subscribe("namespaces");

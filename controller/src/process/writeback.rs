@@ -50,7 +50,7 @@ pub(super) async fn start_inside(
     } else {
         let timing = config.leader_election.timing();
         let candidate = Candidate { lease, identity, timing, guard: guard.clone(), standing: Arc::default(), metrics };
-        tasks.spawn("lease of write-back", candidate.run_after(leads.clone(), shutdown.clone()));
+        tasks.spawn("lease of write-back", candidate.run(leads.clone(), shutdown.clone()));
         (clients.gated, guard)
     };
 

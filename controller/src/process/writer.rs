@@ -73,7 +73,7 @@ pub(super) async fn start(
         "handover",
         handover::follow(client.clone(), config.clone(), ready.offered.clone(), watch_errors.clone(), shutdown.clone()),
     );
-    tasks.spawn("lease", candidate.run_after(ready.offered.clone(), shutdown.clone()));
+    tasks.spawn("lease", candidate.run(ready.offered.clone(), shutdown.clone()));
 
     tasks.spawn("watch namespaces", scope_task.run(client.clone(), shutdown.clone()));
     tasks.spawn("events", {

@@ -73,6 +73,6 @@ pub use status::{
 };
 pub use write::{
     Write,
-    pull_secrets::{has_pull_secrets, with_pull_secrets},
+    pull_secrets::has_pull_secrets,
     transfer::{Transfer, ends_rolling_updates, shares_fields},
 };

@@ -9,6 +9,7 @@ use nsclass_controller::{
     metrics::Metrics,
 };
 use nsclass_shared::lease::Timing;
+use nsclass_shared::runtime::Latch;
 use nsclass_testkit::{ControlPlane, Identity};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -50,7 +51,14 @@ impl Setup<'_> {
         let candidate = self.candidate(identity, wall)?;
         let (guard, standing) = (candidate.guard.clone(), candidate.standing.clone());
         let shutdown = CancellationToken::new();
-        let task = tokio::spawn(candidate.run(shutdown.clone()));
+        let task = tokio::spawn(candidate.run(may_lead_at_once(), shutdown.clone()));
         Ok(Running { guard, standing, shutdown, task })
     }
+}
+
+/// The latch of a process that has nothing to wait for.
+pub(super) fn may_lead_at_once() -> Latch {
+    let may_lead = Latch::default();
+    may_lead.set();
+    may_lead
 }

@@ -141,7 +141,7 @@ async fn fault07_a_panic_in_the_lease_task_ends_the_process_and_all_writes() -> 
     let guard = candidate.guard.clone();
     let shutdown = CancellationToken::new();
     let mut tasks = Supervisor::new(shutdown.clone());
-    tasks.spawn("lease", candidate.run(shutdown.clone()));
+    tasks.spawn("lease", candidate.run(super::candidates::may_lead_at_once(), shutdown.clone()));
     let ended = tokio::spawn(tasks.run(Duration::from_secs(10)));
     guard.elected().await;
     let ended = ended.await?;

@@ -126,10 +126,10 @@ impl Subject<'_> {
 
             // Other controllers copy labels to their own objects. After a restore under another name, only the
             // namespace differs from the marks.
-            let is_ours = live.ownership(&identity, &owner, "") == Ownership::Ours;
+            let is_ours = live.ownership(None, &identity, &owner, "") == Ownership::Ours;
             let is_restored = object.labels().get(OBJECT_NAMESPACE_LABEL).is_some_and(|old_namespace| {
                 let original = ObjectIdentity::new(&kind, Some(old_namespace), &identity.name);
-                live.ownership(&original, old_namespace, "") == Ownership::Ours
+                live.ownership(None, &original, old_namespace, "") == Ownership::Ours
             });
             (is_ours || is_restored).then_some((owner, identity))
         });

@@ -7,7 +7,7 @@ use k8s_openapi::api::{
 };
 use kube::{Api, api::PostParams};
 use nsclass_shared::{
-    class::rights::own::{Grant, Place, WritebackGrant},
+    class::rights::own::{Grant, Place},
     config::{CertificateSource, Config},
     licence::GateMode,
     runtime::GetIfExists,
@@ -124,14 +124,10 @@ impl Subject<'_> {
         Err(Failure::error(what, "run helm upgrade, which restores its roles"))
     }
 
-    pub(super) async fn writer_has_rights(&self, account: &[String; 2]) -> Result<Outcome> {
-        let grants = [WritebackGrant::Cluster, WritebackGrant::Namespace, WritebackGrant::Lease];
-        self.ensure_granted(
-            "writer",
-            account,
-            grants.map(|grant| (grant.place(), grant.rules(&self.installation.instance))),
-        )
-        .await?;
+    pub(super) async fn writer_has_rights(&self, config: &Config, account: &[String; 2]) -> Result<Outcome> {
+        let own = config.own_objects(&format!("nsclass-{}", config.instance));
+        let grants = [Grant::WritebackCluster, Grant::WritebackNamespace, Grant::WritebackLease];
+        self.ensure_granted("writer", account, grants.map(|grant| (grant.place(), grant.rules(&own)))).await?;
         Ok(Outcome::Passed("the writer has its own permissions".to_owned()))
     }
 
@@ -164,8 +160,7 @@ impl Subject<'_> {
         let shown = account.join("/");
 
         let granted = grants(config, has_writer).map(|grant| (grant.place(), grant.rules(&own)));
-        let key = has_writer.then(|| (Place::Home, WritebackGrant::Key.rules(instance)));
-        self.ensure_granted("controller", &account, granted.chain(key)).await?;
+        self.ensure_granted("controller", &account, granted).await?;
 
         let classes = classes_without_rights(&self.client, &account).await?;
         if classes.is_empty() {
@@ -191,6 +186,7 @@ fn grants(config: &Config, has_writer: bool) -> impl Iterator<Item = Grant> {
         Grant::ControllerUsage => config.usage.enabled,
         Grant::ControllerLicence => config.gate.mode != GateMode::None,
         Grant::ControllerWriteback => config.writeback.enabled && !has_writer,
+        Grant::WritebackKey => has_writer,
         _ => false,
     })
 }

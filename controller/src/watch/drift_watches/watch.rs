@@ -216,7 +216,7 @@ impl Watch<'_> {
         let is_unrecorded = exists
             && !self.is_recorded(namespace, object)
             && object.elsewhere(namespace).is_none_or(is_permitted)
-            && seen.live.ownership(object, namespace, "") == Ownership::Ours;
+            && seen.live.ownership(None, object, namespace, "") == Ownership::Ours;
 
         let unrecorded = &self.context.drift.unrecorded;
         let is_news = if is_unrecorded {

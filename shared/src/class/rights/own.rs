@@ -47,6 +47,14 @@ pub enum Grant {
     ReleaseUndo,
     /// The controller, if teams claim namespaces. A policy confines it (class.md C116).
     ControllerClaims,
+    /// A writer with its own Deployment, in the whole cluster (folders.md F68).
+    WritebackCluster,
+    /// That writer, in the operator's namespace. A policy confines its writes.
+    WritebackNamespace,
+    /// The controller beside that writer.
+    WritebackKey,
+    /// Whichever process writes back.
+    WritebackLease,
 }
 
 /// Where rules apply.
@@ -63,8 +71,8 @@ pub enum Place {
 /// The names of objects that some rules are limited to.
 #[derive(Debug, Clone)]
 pub struct OwnObjects {
-    /// The controller's Lease.
-    pub lease: String,
+    /// The instance of the operator. It names the Leases, and the key of write-back.
+    pub instance: String,
     /// The webhook configuration.
     pub configuration: String,
     /// The `ConfigMap` with the template of the webhook configuration.
@@ -77,7 +85,7 @@ pub struct OwnObjects {
 
 impl Grant {
     /// All grants.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 19] = [
         Self::ControllerCluster,
         Self::ControllerNamespace,
         Self::ControllerCertificates,
@@ -93,6 +101,10 @@ impl Grant {
         Self::ReleaseNamespace,
         Self::ReleaseUndo,
         Self::ControllerClaims,
+        Self::WritebackCluster,
+        Self::WritebackNamespace,
+        Self::WritebackKey,
+        Self::WritebackLease,
     ];
     /// The grants of the controller in the default installation.
     pub const CONTROLLER: [Self; 6] = [
@@ -122,6 +134,10 @@ impl Grant {
             Self::ReleaseCluster => "release-cluster",
             Self::ReleaseNamespace => "release-namespace",
             Self::ReleaseUndo => "release-undo",
+            Self::WritebackCluster => "writeback-cluster",
+            Self::WritebackNamespace => "writeback-namespace",
+            Self::WritebackKey => "writeback-key",
+            Self::WritebackLease => "writeback-lease",
         }
     }
 
@@ -133,7 +149,10 @@ impl Grant {
             | Self::ControllerUsage
             | Self::ControllerLicence
             | Self::ReleaseNamespace
-            | Self::ReleaseUndo => Place::Home,
+            | Self::ReleaseUndo
+            | Self::WritebackNamespace
+            | Self::WritebackKey
+            | Self::WritebackLease => Place::Home,
             Self::ControllerEvents => Place::Default,
             Self::ControllerCluster
             | Self::ControllerWebhooks
@@ -142,15 +161,20 @@ impl Grant {
             | Self::ControllerSelection
             | Self::ControllerClaims
             | Self::Webhook
-            | Self::ReleaseCluster => Place::Cluster,
+            | Self::ReleaseCluster
+            | Self::WritebackCluster => Place::Cluster,
         }
     }
 
     /// The rules, limited to named objects where possible. RBAC cannot limit `create` and `list` to names.
+    #[allow(clippy::too_many_lines, reason = "a table of the grants")]
     pub fn rules(self, own: &OwnObjects) -> Vec<PolicyRule> {
         let events = rule("events.k8s.io", &["events"], &["create", "patch"]);
+        let lease = controller_lease(&own.instance);
+        let writer_lease = writeback_lease(&own.instance);
+        let key = named("", "secrets", &["get"], &[&agreed_state_key(&own.instance)]);
         // Some clusters require `delete` to change the owners of an object.
-        let mark = named(LEASE_GROUP, "leases", &["get", "patch", "delete"], &[&own.lease]);
+        let mark = named(LEASE_GROUP, "leases", &["get", "patch", "delete"], &[&lease]);
         let secrets = [&*own.secrets[0], &*own.secrets[1]];
         // To know whether the role of a role binding exists (class.md C50).
         let roles = rule(RBAC_GROUP, &["clusterroles"], &["list", "watch"]);
@@ -172,11 +196,11 @@ impl Grant {
                 // To tell tenants in their namespace why something is missing (class.md C38).
                 events,
                 // To detect another installation of the same instance by its Lease.
-                named(LEASE_GROUP, "leases", &["get"], &[&own.lease]),
+                named(LEASE_GROUP, "leases", &["get"], &[&lease]),
             ],
             Self::ControllerNamespace => vec![
                 rule(LEASE_GROUP, &["leases"], &["create"]),
-                named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&own.lease]),
+                named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&lease]),
                 // The revisions of classes, and the agreed states of write-back.
                 rule("apps", &["controllerrevisions"], &["get", "list", "watch", "create", "patch", "delete"]),
             ],
@@ -236,12 +260,7 @@ impl Grant {
                 rule(LEASE_GROUP, &["leases"], &["create"]),
                 mark,
                 // To wait until write-back has stopped too.
-                named(
-                    LEASE_GROUP,
-                    "leases",
-                    &["get"],
-                    &[&own.lease.replacen(&controller_lease(""), &writeback_lease(""), 1)],
-                ),
+                named(LEASE_GROUP, "leases", &["get"], &[&writer_lease]),
                 // To make the configuration the owner of the Lease.
                 rule("", &["configmaps"], &["list"]),
                 named("", "secrets", &["delete"], &secrets),
@@ -249,52 +268,19 @@ impl Grant {
                 named("", "secrets", &["get"], &secrets[..1]),
             ],
             Self::ReleaseUndo => vec![mark],
-        }
-    }
-}
-
-/// The rules that write-back needs beside or in place of [`Grant::ControllerWriteback`] (folders.md F68).
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum WritebackGrant {
-    /// A writer with its own Deployment, in the whole cluster.
-    Cluster,
-    /// That writer, in the operator's namespace. A policy confines its writes.
-    Namespace,
-    /// The controller beside that writer.
-    Key,
-    /// Whichever process writes back.
-    Lease,
-}
-
-impl WritebackGrant {
-    /// All of them, each with the name of its file in the chart.
-    pub const ALL: &[(Self, &str)] = &[
-        (Self::Cluster, "writeback-cluster"),
-        (Self::Namespace, "writeback-namespace"),
-        (Self::Key, "writeback-key"),
-        (Self::Lease, "writeback-lease"),
-    ];
-
-    /// Where the rules apply.
-    pub fn place(self) -> Place {
-        if self == Self::Cluster { Place::Cluster } else { Place::Home }
-    }
-
-    /// The rules for an instance.
-    pub fn rules(self, instance: &str) -> Vec<PolicyRule> {
-        let key = named("", "secrets", &["get"], &[&agreed_state_key(instance)]);
-        match self {
-            Self::Cluster => [writeback_rules(), vec![rule("", &["namespaces"], &["get", "list", "watch"])]].concat(),
-            Self::Namespace => vec![
+            Self::WritebackCluster => {
+                [writeback_rules(), vec![rule("", &["namespaces"], &["get", "list", "watch"])]].concat()
+            }
+            Self::WritebackNamespace => vec![
                 key,
                 rule("apps", &["controllerrevisions"], &["list", "create", "delete"]),
                 rule(LEASE_GROUP, &["leases"], &["create"]),
-                named(LEASE_GROUP, "leases", &["list", "watch"], &[&controller_lease(instance)]),
+                named(LEASE_GROUP, "leases", &["list", "watch"], &[&lease]),
             ],
             // Whoever can create Secrets and read one can get the token of another account, so the writer must not.
-            Self::Key => vec![rule("", &["secrets"], &["create"]), key],
-            Self::Lease => {
-                vec![named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&writeback_lease(instance)])]
+            Self::WritebackKey => vec![rule("", &["secrets"], &["create"]), key],
+            Self::WritebackLease => {
+                vec![named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&writer_lease])]
             }
         }
     }
@@ -343,7 +329,7 @@ mod tests {
     fn own() -> OwnObjects {
         let name = str::to_owned;
         OwnObjects {
-            lease: name("lease"),
+            instance: name("default"),
             configuration: name("configuration"),
             template: name("template"),
             secrets: ["ca", "tls"].map(name),

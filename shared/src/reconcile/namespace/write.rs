@@ -321,7 +321,11 @@ impl<'a> Write<'a> {
 
 /// The manifest with the entries that others have in a list which an apply replaces whole. `live` can be null.
 fn with_entries_of_others(object: &ObjectIdentity, manifest: &Value, live: &Value) -> Value {
-    if has_pull_secrets(object) { pull_secrets::merged(manifest, live, &our_fields(live)) } else { manifest.clone() }
+    if has_pull_secrets(object) {
+        pull_secrets::with_pull_secrets(manifest, live, &our_fields(live))
+    } else {
+        manifest.clone()
+    }
 }
 
 fn params(force: bool) -> PatchParams {

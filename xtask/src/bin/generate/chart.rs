@@ -9,8 +9,8 @@ use anyhow::{Context, Result};
 use k8s_openapi::api::{core::v1::Namespace, rbac::v1::PolicyRule};
 use kube::core::ObjectMeta;
 use nsclass_shared::{
-    class::rights::own::{Grant, KIND_VERBS, OwnObjects, WritebackGrant},
-    names::{controller_lease, usage_report},
+    class::rights::own::{Grant, KIND_VERBS, OwnObjects},
+    names::usage_report,
 };
 use nsclass_testkit::helm::{Helm, RELEASE};
 
@@ -35,7 +35,7 @@ pub(crate) fn webhook_configuration() -> Result<Vec<GeneratedFile>> {
 pub(crate) fn rights() -> Vec<GeneratedFile> {
     let webhook = r#"{{ include "nsclass.webhookName" . }}"#;
     let own = OwnObjects {
-        lease: controller_lease("{{ .Values.instance }}"),
+        instance: "{{ .Values.instance }}".to_owned(),
         configuration: r#"{{ include "nsclass.clusterName" . }}"#.to_owned(),
         template: format!("{webhook}-configuration"),
         secrets: ["ca", "tls"].map(|what| format!("{webhook}-{what}")),
@@ -43,9 +43,6 @@ pub(crate) fn rights() -> Vec<GeneratedFile> {
     };
     let file = |name: &str, text: String| GeneratedFile { name: format!("{name}.yaml"), text };
     let mut files: Vec<_> = Grant::ALL.iter().map(|grant| file(grant.name(), rules(&grant.rules(&own)))).collect();
-    files.extend(
-        WritebackGrant::ALL.iter().map(|(grant, name)| file(name, rules(&grant.rules("{{ .Values.instance }}")))),
-    );
     files.push(file("kind-verbs", format!("# {HEADER}\n[{}]\n", KIND_VERBS.join(", "))));
     files
 }

@@ -118,7 +118,7 @@ fn add_found_objects(
     // new one. Only grants are added then, so that the new namespace inherits no access (class.md C42).
     let is_grant = |object: &ObjectRef| Rank::of(&object.identity.group, &object.identity.kind) == Rank::Grant;
     for (object, live) in found.iter().filter(|(object, _)| !observed.is_recreated() || is_grant(object)) {
-        let is_ours = live.ownership(&object.identity, &observed.name, uid) == Ownership::Ours;
+        let is_ours = live.ownership(None, &object.identity, &observed.name, uid) == Ownership::Ours;
         // With the UID of another namespace, it came from a backup. It is recorded only if the class has it
         // (class.md C52).
         let is_restored = !uid.is_empty()

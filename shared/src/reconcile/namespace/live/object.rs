@@ -78,13 +78,8 @@ impl LiveObject {
     /// C44).
     ///
     /// The admission policy guards the marks only on objects with the label `nsclass.io/managed`. Without it, they can
-    /// be forged.
-    pub fn ownership(&self, identity: &ObjectIdentity, namespace: &str, namespace_uid: &str) -> Ownership {
-        self.ownership_given(None, identity, namespace, namespace_uid)
-    }
-
-    /// The same if a binding has recorded a UID for it. That object stays ours also without the label.
-    pub fn ownership_given(
+    /// be forged. An object with the `recorded_uid` of its binding stays ours also without the label.
+    pub fn ownership(
         &self,
         recorded_uid: Option<&str>,
         identity: &ObjectIdentity,

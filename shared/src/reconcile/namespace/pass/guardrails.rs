@@ -128,7 +128,7 @@ async fn has_unconfirmed_grant(pass: &mut Pass<'_, impl Cluster>) -> Result<bool
         let is_adopted =
             desired.any(|object| object.identity == grant.identity && object.settings.adoption == Adoption::Adopt);
         let was_exception = released(observed.status()).any(|entry| names_object(entry, &grant.identity));
-        if is_adopted || was_exception || live.ownership(&grant.identity, &observed.name, "") == Ownership::Ours {
+        if is_adopted || was_exception || live.ownership(None, &grant.identity, &observed.name, "") == Ownership::Ours {
             return Ok(true);
         }
     }

@@ -36,7 +36,7 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<ReadResult
     }
 
     let is_ours = |identity: &ObjectIdentity| match &found[identity] {
-        Ok(Some(live)) => live.ownership(identity, &observed.name, "") == Ownership::Ours,
+        Ok(Some(live)) => live.ownership(None, identity, &observed.name, "") == Ownership::Ours,
         _ => false,
     };
     for object in unrecorded.iter().filter(|object| is_ours(&object.identity)) {

@@ -260,8 +260,7 @@ fn why_not_ours<C>(pass: &Pass<'_, C>, record: &ObjectRecord, live: &LiveObject)
     // The objects belong to the namespace for which the inventory was written.
     let status = pass.progress.binding.as_ref().and_then(|binding| binding.status.as_ref());
     let owner_uid = status.map_or("", |status| &status.observed_namespace_uid);
-    let ownership =
-        live.ownership_given(record.state.uid(), &record.identity, &pass.situation.observed.name, owner_uid);
+    let ownership = live.ownership(record.state.uid(), &record.identity, &pass.situation.observed.name, owner_uid);
     if ownership != Ownership::Ours {
         let why = "its nsclass.io labels and annotations no longer identify it as an object of this namespace's class";
         return Some(why.to_owned());

@@ -105,7 +105,7 @@ impl Records {
     fn note_found(&mut self, found: &ReadResults, situation: &Situation) {
         let home = &situation.observed.name;
         let state_of = |object: &ObjectIdentity| match found.get(object) {
-            Some(Ok(Some(live))) if live.ownership(object, home, "") == Ownership::Ours => {
+            Some(Ok(Some(live))) if live.ownership(None, object, home, "") == Ownership::Ours => {
                 Some(State::Unverified { uid: live.uid.clone() })
             }
             _ => None,

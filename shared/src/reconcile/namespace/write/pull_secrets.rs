@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{identity::ObjectIdentity, names::PULL_SECRETS_ANNOTATION, reconcile::namespace::LiveObject};
+use crate::{identity::ObjectIdentity, names::PULL_SECRETS_ANNOTATION};
 
 const LIST: &str = "imagePullSecrets";
 
@@ -12,16 +12,9 @@ pub fn has_pull_secrets(object: &ObjectIdentity) -> bool {
     object.group.is_empty() && object.kind == "ServiceAccount"
 }
 
-/// The manifest to send. An annotation says which entries are the class's, because `managedFields` cannot.
-pub fn with_pull_secrets(manifest: &Value, live: Option<(&LiveObject, &Value)>) -> Value {
-    match live {
-        Some((live, whole)) => merged(manifest, whole, &live.own.read()),
-        None => merged(manifest, &Value::Null, &Value::Null),
-    }
-}
-
-/// The manifest with the entries of others. `our_fields` is our entry in the `managedFields` of `live`.
-pub(super) fn merged(manifest: &Value, live: &Value, our_fields: &Value) -> Value {
+/// The manifest to send, with the entries of others. An annotation says which entries are the class's, because
+/// `managedFields` cannot. `our_fields` is our entry in the `managedFields` of `live`.
+pub(super) fn with_pull_secrets(manifest: &Value, live: &Value, our_fields: &Value) -> Value {
     let names = |object: &Value| -> Vec<String> {
         let entries = object[LIST].as_array().into_iter().flatten();
         entries.filter_map(|entry| Some(entry["name"].as_str()?.to_owned())).collect()
@@ -64,7 +57,7 @@ mod tests {
 
     #[test]
     fn c54_entries_of_others_stay_while_those_of_the_class_come_and_go() {
-        let mut live = with_pull_secrets(&account(&["old"]), None);
+        let mut live = with_pull_secrets(&account(&["old"]), &Value::Null, &Value::Null);
         live[LIST] = account(&["theirs", "old"])[LIST].take();
         for (wanted, expected) in [
             (&["old"][..], &["theirs", "old"][..]),
@@ -72,11 +65,11 @@ mod tests {
             (&[], &["theirs"]),
             (&[], &["theirs"]),
         ] {
-            live = with_pull_secrets(&account(wanted), Some((&LiveObject::default(), &live)));
+            live = with_pull_secrets(&account(wanted), &live, &Value::Null);
             assert_eq!(live[LIST], account(expected)[LIST]);
         }
-        let applied = LiveObject { own: json!({ "f:imagePullSecrets": {} }).into(), ..LiveObject::default() };
-        let sent = with_pull_secrets(&account(&["new"]), Some((&applied, &account(&["old"]))));
+        let our_fields = json!({ "f:imagePullSecrets": {} });
+        let sent = with_pull_secrets(&account(&["new"]), &account(&["old"]), &our_fields);
         assert_eq!(sent[LIST], account(&["new"])[LIST], "an earlier release wrote no annotation");
     }
 }

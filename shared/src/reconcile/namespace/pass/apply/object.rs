@@ -581,7 +581,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
     }
 
     fn ownership(&self, live: &LiveObject) -> Ownership {
-        live.ownership_given(
+        live.ownership(
             self.recorded.uid(),
             &self.desired.identity,
             &self.pass.situation.observed.name,
