@@ -48,22 +48,11 @@ fn read_text(path: &Path) -> Result<String> {
     let mut bytes = Vec::new();
     source.read_to_end(&mut bytes)?;
     ensure!(source.limit() > 0, "it has more than {MAX_MEBIBYTES} MiB; split it");
-    decode(bytes).context("it is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8")
-}
 
-/// The byte order mark says what the encoding is. Without a mark, it is UTF-8.
-fn decode(bytes: Vec<u8>) -> Option<String> {
-    match &bytes[..] {
-        [0xff, 0xfe, rest @ ..] => decode_utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => decode_utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] => String::from_utf8(rest.to_vec()).ok(),
-        _ => String::from_utf8(bytes).ok(),
-    }
-}
-
-fn decode_utf16(bytes: &[u8], code_unit: fn([u8; 2]) -> u16) -> Option<String> {
-    let (pairs, []) = bytes.as_chunks() else { return None };
-    char::decode_utf16(pairs.iter().copied().map(code_unit)).collect::<Result<_, _>>().ok()
+    // A byte order mark overrides UTF-8.
+    let (text, _, has_errors) = encoding_rs::UTF_8.decode(&bytes);
+    ensure!(!has_errors, "it is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8");
+    Ok(text.into_owned())
 }
 
 /// Reads a configuration file of the operator.

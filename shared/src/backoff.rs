@@ -1,9 +1,6 @@
 //! Exponential backoff with jitter.
 
-use std::{
-    hash::{BuildHasher, RandomState},
-    time::Duration,
-};
+use std::time::Duration;
 
 /// A delay that doubles with each consecutive failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,7 +29,7 @@ pub fn jittered(span: Duration, percent: u32, random: u64) -> Duration {
 
 /// A random number. Do not use it for secrets.
 pub fn random() -> u64 {
-    RandomState::new().hash_one(0)
+    fastrand::u64(..)
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 mod compare;
 mod excerpt;
 mod few;
-mod hex;
+mod hash;
 mod name;
 mod plain;
 mod remedy;
@@ -12,8 +12,7 @@ mod typo;
 pub(crate) use compare::{order, same};
 pub(crate) use excerpt::{excerpt, quoted};
 pub use few::{and_more, counted, few, first_few};
-pub(crate) use hex::hash_of_text;
-pub use hex::hex;
+pub(crate) use hash::hash_of_text;
 pub(crate) use name::is_plain_name;
 pub use name::shell_word;
 pub use plain::without_debug;

@@ -1,13 +1,10 @@
 //! The identity of this process in leader election.
 
-use std::hash::{BuildHasher, RandomState};
-
 /// The host name (in a pod, the pod's name) and a random number, so that a restarted process has a new identity.
 pub fn identity() -> String {
     let system = rustix::system::uname();
     let host = system.nodename().to_str().unwrap_or("unknown-host");
-    // `RandomState` has a random seed, so the hash is random too.
-    let random = RandomState::new().hash_one(std::process::id());
+    let random = fastrand::u64(..);
     format!("{host}_{random:016x}")
 }
 

@@ -2,6 +2,7 @@
 
 use std::{borrow::Cow, fmt, str::FromStr, time::Duration};
 
+use jiff::SignedDuration;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
@@ -32,24 +33,12 @@ impl FromStr for OptOutDelay {
     type Err = BadDelay;
 
     fn from_str(text: &str) -> Result<Self, BadDelay> {
-        let bad = || BadDelay(text.to_owned());
-        let mut rest = text;
-        let mut total = 0_u64;
-        for (unit, seconds) in [('h', 3600), ('m', 60), ('s', 1)] {
-            if let Some((digits, after)) = rest.split_once(unit) {
-                if digits.is_empty() || !digits.bytes().all(|b| b.is_ascii_digit()) {
-                    return Err(bad());
-                }
-                let count: u64 = digits.parse().map_err(|_| bad())?;
-                total = count.checked_mul(seconds).and_then(|s| total.checked_add(s)).ok_or_else(bad)?;
-                rest = after;
-            }
+        // The parser also takes fractions, spaces and other units, which the API server would refuse.
+        let has_only_our_units = text.bytes().all(|byte| b"0123456789hms".contains(&byte)) && !text.contains("ms");
+        match text.parse().map(SignedDuration::unsigned_abs) {
+            Ok(delay) if has_only_our_units && delay <= LONGEST_DELAY => Ok(Self(delay)),
+            _ => Err(BadDelay(text.to_owned())),
         }
-        let delay = Duration::from_secs(total);
-        if text.is_empty() || !rest.is_empty() || delay > LONGEST_DELAY {
-            return Err(bad());
-        }
-        Ok(Self(delay))
     }
 }
 
@@ -115,9 +104,14 @@ mod tests {
 
     #[test]
     fn a_delay_reads_like_a_go_duration_and_prints_back() {
-        for (text, seconds, printed) in
-            [("60s", 60, "1m"), ("90s", 90, "1m30s"), ("1h30m", 5400, "1h30m"), ("0s", 0, "0s"), ("2h5s", 7205, "2h5s")]
-        {
+        for (text, seconds, printed) in [
+            ("60s", 60, "1m"),
+            ("90s", 90, "1m30s"),
+            ("1h30m", 5400, "1h30m"),
+            ("0s", 0, "0s"),
+            ("2h5s", 7205, "2h5s"),
+            ("007m", 420, "7m"),
+        ] {
             let delay: OptOutDelay = text.parse().unwrap();
             assert_eq!(delay.0.as_secs(), seconds, "{text}");
             assert_eq!(delay.to_string(), printed);
@@ -126,9 +120,21 @@ mod tests {
 
     #[test]
     fn an_invalid_delay_is_refused() {
-        for text in
-            ["", "s", "5", "1s1m", "-5s", "1.5h", "5 s", "99999999999999999999s", "721h", "18446744073709551615h"]
-        {
+        for text in [
+            "",
+            "s",
+            "5",
+            "1s1m",
+            "-5s",
+            "1.5h",
+            "1000ms",
+            "PT5S",
+            "1h1h",
+            "5 s",
+            "99999999999999999999s",
+            "721h",
+            "18446744073709551615h",
+        ] {
             assert!(text.parse::<OptOutDelay>().is_err(), "{text:?}");
         }
     }

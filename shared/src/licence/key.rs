@@ -3,14 +3,13 @@
 use std::{fmt, str::FromStr};
 
 use base64::{Engine, engine::general_purpose::STANDARD};
+use data_encoding::HEXLOWER;
 use ring::{
     rand::SystemRandom,
     signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey},
 };
 use sha2::{Digest, Sha256};
 use thiserror::Error;
-
-use crate::text::hex;
 
 const BEGIN: &str = "-----BEGIN PRIVATE KEY-----";
 const END: &str = "-----END PRIVATE KEY-----";
@@ -38,7 +37,7 @@ pub struct PublicKey([u8; 32]);
 impl PublicKey {
     /// A short name that people can compare: the first 32 bits of its SHA-256, in hex.
     pub fn id(&self) -> String {
-        hex(&Sha256::digest(self.0), 4)
+        HEXLOWER.encode(&Sha256::digest(self.0)[..4])
     }
 
     /// Whether the message was signed with the private key.

@@ -16,7 +16,7 @@ use axum::{
     middleware::Next,
     response::{IntoResponse, Response},
 };
-use nsclass_shared::text::hex;
+use data_encoding::HEXLOWER;
 use subtle::ConstantTimeEq;
 
 /// Only what this server sends is loaded or run, and no other page can embed it.
@@ -45,7 +45,7 @@ impl Access {
         let mut bytes = [0; 16];
         let random = nsclass_certs::tls_provider().secure_random;
         random.fill(&mut bytes).map_err(|_| anyhow!("the operating system has no random numbers"))?;
-        Ok(Self { listens, token: hex(&bytes, bytes.len()) })
+        Ok(Self { listens, token: HEXLOWER.encode(&bytes) })
     }
 
     /// What the user opens in a browser.

@@ -3,10 +3,11 @@
 use std::fmt;
 
 use base64::{Engine, engine::general_purpose::STANDARD};
+use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 
 use super::quote;
-use crate::{class::budget::MAX_OBJECT_BYTES, text::hex};
+use crate::class::budget::MAX_OBJECT_BYTES;
 
 /// The most functions in one expression.
 pub(super) const MAX_FUNCTIONS: usize = 16;
@@ -46,7 +47,7 @@ impl Function {
                 (0..=bytes.unsigned_abs().min(text.len())).rev().find_map(part)?.to_owned()
             }
             Self::B64Enc => STANDARD.encode(text),
-            Self::Sha256Sum => hex(&Sha256::digest(text), 32),
+            Self::Sha256Sum => HEXLOWER.encode(&Sha256::digest(text)),
         };
         (result.len() <= MAX_OBJECT_BYTES).then_some(result)
     }
