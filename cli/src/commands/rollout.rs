@@ -236,7 +236,7 @@ async fn history(client: &Client, class: &Class, named: Option<RevisionName>, ou
     ))?;
     let mut rows = Vec::new();
     for undo::Listed { stored: revision, is_finished, is_undo_target } in undo::list(client, class, all, out).await {
-        // A restored revision is as new as its number. Programs get a time also if an earlier release has not recorded that.
+        // A restored revision is as new as its number. Programs get a time also if the revision lacks `nsclass.io/became-latest`.
         let since = latest_since(&revision).map(|time| format!("{time:.0}"));
         let created = since.clone().or(revision.creation_timestamp().map(|time| time.0.to_string()));
         let since = since.as_deref().unwrap_or("unknown");

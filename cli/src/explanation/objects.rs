@@ -90,7 +90,7 @@ pub(super) async fn recorded(reader: &Reader, binding: &NamespaceClassBinding) -
     let mut objects = results.into_iter().collect::<Result<Vec<_>>>()?;
 
     let account = Host::ServiceAccount.identity(&binding.name_any());
-    // An earlier release recorded the account in the inventory.
+    // A stored inventory can have an entry for the whole account.
     let is_in_inventory = objects.iter().any(|found| found.object.identity == account);
     if !is_in_inventory && binding.status.as_ref().is_some_and(BindingStatus::has_account_fields) {
         let object = ObjectRef { identity: account, version: "v1".to_owned() };

@@ -1,8 +1,8 @@
 //! Hands write-back over from the controller to the **writer**, a separate process with `--role writeback` (folders.md
 //! F68).
 //!
-//! The Lease of write-back cannot keep both from writing: an earlier release ignores that Lease, and so does a
-//! controller without permission for it. So the writer waits for an **offer**, in which the leading controller declares
+//! The Lease of write-back cannot keep both from writing: a controller without permission for that Lease
+//! ignores it. So the writer waits for an **offer**, in which the leading controller declares
 //! on its own Lease that it does not write back:
 //!
 //! ```yaml

@@ -452,7 +452,7 @@ impl InventoryEntry {
         self.has_uid() || self.renewed
     }
 
-    /// Whether it is the `ServiceAccount` `default`, which an earlier release could adopt. It is never deleted.
+    /// Whether it is the `ServiceAccount` `default`, which a stored inventory can have. It is never deleted.
     pub fn is_default_account(&self) -> bool {
         self.group.is_empty() && self.kind == "ServiceAccount" && self.name == "default"
     }

@@ -182,7 +182,7 @@ fn copy_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace, rules: R
     for key in inherited.iter().filter(|key| is_passed_on(key) && !key.contains(':')) {
         let is_label = inherited.contains(&*format!("label:{key}"));
         let is_annotation = inherited.contains(&*format!("annotation:{key}"));
-        // Earlier releases did not say which of the two it is.
+        // A bare key in `inherited-keys` does not say which of the two it is.
         let may_be_label = is_label || !is_annotation;
         let removed_label = if may_be_label { namespace.labels_mut().remove(*key) } else { None };
         if is_annotation || removed_label.is_none() {

@@ -101,7 +101,7 @@ fn elements_with_for_each(
             let message = "a list cannot repeat within another one";
             let remedy = "remove one nsclass.io/for-each";
             // A custom kind can have a real field named `nsclass.io/for-each`, and `.Item` then belongs to form 1.
-            // Earlier releases accepted such a class, so it gets only a warning.
+            // Stored classes can have this mistake and must stay valid, so it gets only a warning.
             let may_be_real_field = whole_manifest_repeats && !schema::is_built_in(group);
             if may_be_real_field {
                 return Err(item.warning(Reason::InvalidManifest, &mark_path(), message, remedy));

@@ -57,7 +57,7 @@ pub(crate) struct Standing {
     pub(crate) halted_by: Vec<String>,
     pub(crate) record: RolloutRecord,
     pub(crate) promotion: Option<Promotion>,
-    /// Since when canaries are unhealthy, in a status without a record, as earlier releases write it.
+    /// Since when canaries are unhealthy, in a stored status without `rolloutRecord`.
     pub(crate) unhealthy_since: Option<Timestamp>,
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) revision: Revision,
     /// The namespaces that request the class.
     pub(crate) namespaces: &'a [NamespaceSummary],
-    /// The items that fail, by namespace. The bindings of earlier releases do not list them.
+    /// The items that fail, by namespace. A stored binding can fail without `status.failures`.
     pub(crate) failures: &'a BTreeMap<String, Failures>,
     /// What is wrong in the canaries, the shortest timeout first. `None` if the class waits for no condition, or their
     /// step is over.
@@ -247,7 +247,7 @@ impl Standing {
         let has_finished_before = record.earlier_revisions.contains(&facts.revision);
         if !record.replaced.contains(&facts.revision) {
             // These have failed since an earlier use of this revision. If that use was taken back, the failure still counts.
-            // The binding of an earlier release does not tell whether the namespace has had another revision since.
+            // A binding without `status.failures` does not tell whether the namespace has had another revision since.
             let older = facts.namespaces.iter().filter(|summary| facts.blamed(summary) == Some(facts.revision));
             let older = older.filter(|summary| has_finished_before || !facts.failures.contains_key(&summary.namespace));
             record.passed.extend(older.map(|summary| summary.namespace.clone()));

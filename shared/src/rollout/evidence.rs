@@ -29,7 +29,7 @@ impl Evidence {
         if canary.is_on_hold() || canary.revision != Some(revision) {
             return Self::Missing;
         }
-        // The binding of an earlier release does not say which items fail.
+        // A binding without `status.failures` does not say which items fail.
         let Some(failures) = failures else { return Self::Applied };
         let untried =
             failures.untried_items().map(|item| if item.is_pending() { Self::Pending } else { Self::Missing });

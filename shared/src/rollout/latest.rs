@@ -23,7 +23,7 @@ pub struct BecameLatest {
 
 #[derive(Serialize, Deserialize)]
 struct Annotation {
-    /// An earlier release can give the revision another number, and leaves the annotation as it is.
+    /// If the stored revision has another number, the annotation is out of date.
     number: i64,
     #[serde(flatten)]
     record: BecameLatest,

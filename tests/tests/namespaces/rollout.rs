@@ -650,7 +650,7 @@ async fn c71_characters_that_the_api_server_escapes_stop_no_rollout_and_no_undo(
         have(&world, &SHORTS, value).await?;
         health(&world, ["True", "False", "False"]).await?;
     }
-    // As earlier releases stored it.
+    // A stored revision can have this form.
     let revisions: Api<ControllerRevision> = Api::namespaced(world.client(), OPERATOR_NAMESPACE);
     let of_class = ListParams::default().labels(&format!("{REVISION_LABEL}={}", world.name("std")));
     let mut stored = revisions.list(&of_class).await?.into_iter().find(|it| it.revision == 2).context("no revision")?;

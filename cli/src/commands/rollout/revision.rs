@@ -70,7 +70,7 @@ pub(super) fn list_taken_back(target: &ControllerRevision, all: &[ControllerRevi
     taken_back.filter_map(taken_back_entry).collect::<Vec<_>>().join(", ")
 }
 
-/// One entry of `nsclass.io/taken-back`, such as `3 (5f0c91ab)`. This format is stored, and earlier releases read it.
+/// One entry of `nsclass.io/taken-back`, such as `3 (5f0c91ab)`. This format is stored, so it must not change.
 fn taken_back_entry(stored: &ControllerRevision) -> Option<String> {
     Some(format!("{} ({})", stored.revision, hash(stored)?))
 }

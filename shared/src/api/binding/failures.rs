@@ -7,7 +7,7 @@ use crate::{api::Revision, reason::Reason};
 /// Everything that fails in a namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failures {
-    /// The revision that the namespace had then. An earlier release keeps this field of the status, but does not update it.
+    /// The revision that the namespace had then. If it is not that of the binding, the list is out of date.
     pub(crate) revision: Revision,
     pub(crate) items: Vec<FailedItem>,
 }

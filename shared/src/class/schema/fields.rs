@@ -29,7 +29,7 @@ const CHECKED_ELSEWHERE: [&str; 3] = ["apiVersion", "kind", "metadata"];
 /// The first mistakes in the fields of an item.
 pub(super) fn check(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding> {
     let error = |Mistake { path, message, remedy }| {
-        // Earlier releases accepted a class that lacks `| int` or `| bool`, so that is only a warning.
+        // Stored classes can lack `| int` or `| bool` and must stay valid, so that is only a warning.
         let finding = if remedy == ADD_CAST { ItemRef::warning } else { ItemRef::error };
         finding(item.item_ref(), Reason::InvalidManifest, &path, message, remedy)
     };

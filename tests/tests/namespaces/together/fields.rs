@@ -28,7 +28,7 @@ async fn c59_fields_of_the_default_account_are_set_repaired_and_taken_back() -> 
     let status = world.ready("pay", "std").await?.status.context("no status")?;
     let account = Object(&world, "pay", ACCOUNT, "default");
     let before = account.has("/automountServiceAccountToken", json!(false)).await?;
-    // With an entry or with marks, an earlier release would delete the account after a rollback.
+    // The class only sets fields, so the account has no entry and no marks.
     ensure!(status.inventory.is_empty() && status.fields.len() == 2, "{status:?}");
     ensure!(before["metadata"]["labels"].is_null() && before["metadata"]["annotations"].is_null(), "{before}");
     account.patch(json!({ "imagePullSecrets": [{ "name": "theirs" }] })).await?;

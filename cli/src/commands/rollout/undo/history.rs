@@ -6,10 +6,12 @@
 //! | `status.rollout.previous` | the class | what the namespaces had before the rollout that is going |
 //! | `nsclass.io/unfinished` | a revision | its last rollout has not taken the last step |
 //! | `nsclass.io/first-number` | a revision | the class has returned to it, and so has taken back the newer ones |
-//! | `nsclass.io/became-latest` | a revision, since 0.9.0 | the time of its edit, and the fields that are in no revision |
+//! | `nsclass.io/became-latest` | a revision | the time of its edit, and the fields that are in no revision |
 //! | `nsclass.io/restored` | each class that an undo has changed | the revision that the undo has restored |
-//! | `nsclass.io/taken-back` | the same classes, since 0.7.0 | the revisions that the undo has taken back |
-//! | `nsclass.io/undo` | the same classes, since 0.7.0 | the undo has lifted the pace of removals |
+//! | `nsclass.io/taken-back` | the same classes | the revisions that the undo has taken back |
+//! | `nsclass.io/undo` | the same classes | the undo has lifted the pace of removals |
+//!
+//! A stored revision can lack `became-latest`, and a stored class can have `restored` without the other two.
 //!
 //! The revisions alone are not enough: they lack an undo if the class was edited again before a controller saw it.
 //! Nothing here counts generations, because a pause raises the generation too.
@@ -250,7 +252,7 @@ impl<'a> History<'a> {
     }
 }
 
-/// Whether the last rollout of a revision has ended. The revisions of earlier releases do not say, and count as ended.
+/// Whether the last rollout of a revision has ended. A revision without `nsclass.io/unfinished` counts as ended.
 fn has_taken_last_step(revision: &ControllerRevision) -> bool {
     !revision.annotations().contains_key(UNFINISHED_ANNOTATION)
 }

@@ -137,7 +137,7 @@ pub(crate) fn marked(object: RenderedObject, owner: &Owner<'_>) -> Option<Desire
     }
 
     if Host::of(&identity) == Some(Host::ServiceAccount) {
-        // An earlier release would delete an account with marks.
+        // The account gets no marks, because a class only sets fields on it.
         let version = object.gvk.version;
         let hash = short_hash(&manifest);
         return Some(Desired { identity, version, manifest: Arc::new(manifest), hash, settings, exact: false });

@@ -186,7 +186,7 @@ fn wanted(host: Host, observed: &Observed, intent: &Intent) -> Vec<WantedField> 
         }
         (Host::ServiceAccount, Some(account)) => {
             let mut settings = account.settings;
-            // An earlier release adopted the whole account, so its fields are ours.
+            // If a stored inventory has the whole account, its fields are ours.
             let inventory = observed.status().map_or(&[][..], |status| &status.inventory);
             if inventory.iter().any(|entry| entry.is_default_account() && entry.has_uid()) {
                 settings.adoption = Adoption::Adopt;

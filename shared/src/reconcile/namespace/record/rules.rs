@@ -175,7 +175,7 @@ fn may_wait_for_successor(Case { record, situation, .. }: &Case<'_>) -> bool {
         && !situation.observed.unpaced
 }
 
-/// An earlier release could adopt that account. Now a class only sets fields on it.
+/// A stored inventory can have that account, although a class only sets fields on it.
 fn is_default_account(case: &Case<'_>) -> bool {
     case.record.is_default_account()
 }

@@ -11,8 +11,7 @@ use crate::{
     text::{first_few, with_remedy},
 };
 
-/// Comes before the time in the message. Releases without `status.waitsUntil` read the time from there, also after a
-/// rollback.
+/// Comes before the time in the message. A stored binding without `status.waitsUntil` has the time only there.
 const UNTIL: &str = "; the removal waits until ";
 
 /// Writes into the status what waits for removal, and that it waits until `turn`. Without a `turn`, clears both.
@@ -54,7 +53,7 @@ pub(super) fn clear(status: &mut BindingStatus) {
 pub(crate) fn announced_turn(binding: &NamespaceClassBinding) -> Option<Timestamp> {
     let status = binding.status.as_ref()?;
     let waiting = get_condition(&status.conditions, conditions::REMOVALS_WAITING)?;
-    // An earlier release does not write the field. After a rollback, it leaves the time of an earlier removal there.
+    // A stored binding can lack the field, or have the time of an earlier removal in it.
     let stored = status.waits_until.filter(|turn| *turn >= waiting.last_transition_time.0);
     stored.or_else(|| turn_in_message(&waiting.message))
 }
@@ -83,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn c47_the_turn_is_read_from_its_field_and_only_for_earlier_releases_from_the_message() {
+    fn c47_the_turn_is_read_from_its_field_and_only_without_a_current_one_from_the_message() {
         let eleven = "2027-01-01T11:00:00Z";
         let noon = "2027-01-01T12:00:00Z";
         let message =

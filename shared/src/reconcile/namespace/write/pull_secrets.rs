@@ -30,7 +30,7 @@ pub(super) fn with_pull_secrets(manifest: &Value, live: &Value, our_fields: &Val
     let owns_list = our_fields.get(format!("f:{LIST}")).is_some();
     let our_names: Vec<String> = match live["metadata"]["annotations"][PULL_SECRETS_ANNOTATION].as_str() {
         Some(our_names) => our_names.split(',').map(str::to_owned).collect(),
-        // An earlier release applied the list, and no one has changed it since.
+        // We applied the list without the annotation, and no one has changed it since.
         None if owns_list => live_names.clone(),
         None => Vec::new(),
     };
@@ -70,6 +70,6 @@ mod tests {
         }
         let our_fields = json!({ "f:imagePullSecrets": {} });
         let sent = with_pull_secrets(&account(&["new"]), &account(&["old"]), &our_fields);
-        assert_eq!(sent[LIST], account(&["new"])[LIST], "an earlier release wrote no annotation");
+        assert_eq!(sent[LIST], account(&["new"])[LIST], "a stored account can lack the annotation");
     }
 }
