@@ -54,7 +54,6 @@ app.kubernetes.io/component: {{ index . 1 }}
 
 {{- /* The components with a Deployment, with spaces between them. */ -}}
 {{- define "nsclass.components" -}}
-{{- include "nsclass.deprecated" . -}}
 {{- list "controller" "webhook" (include "nsclass.writer" .) | compact | uniq | join " " -}}
 {{- end -}}
 

@@ -9,7 +9,6 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- include "nsclass.refuse.policies" . -}}
 {{- if lookup "v1" "Namespace" "" "kube-system" -}}
 {{- include "nsclass.refuse.cluster" . -}}
-{{- include "nsclass.refuse.heldRemovals" . -}}
 {{- end -}}
 {{- end -}}
 
@@ -80,11 +79,10 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- define "nsclass.refuse.certificates" -}}
 {{- with .Values.certificates -}}
 {{- if eq .source "Files" -}}
-{{- $unread := and .files.bundleConfigMap (not .files.caBundle) -}}
-{{- if not (and .files.secret (or $unread (contains "-----BEGIN CERTIFICATE-----" .files.caBundle))) -}}
+{{- if not (and .files.secret (contains "-----BEGIN CERTIFICATE-----" (.files.caBundle | default ""))) -}}
 {{- fail "certificates: source is Files, which needs files.secret (the name of a Secret) and files.caBundle (certificates as PEM); set both" -}}
 {{- end -}}
-{{- else if or .files.secret .files.caBundle .files.bundleConfigMap -}}
+{{- else if or .files.secret .files.caBundle -}}
 {{- fail (printf "certificates: files is set and source is %s; set source to Files, or leave files empty" .source) -}}
 {{- end -}}
 {{- if and .certManager.issuerRef (ne .source "CertManager") -}}

@@ -1,8 +1,4 @@
-{{- include "nsclass.deprecated" . -}}
 {{- include "nsclass.refuse" . -}}
-{{- range .Values.deprecations -}}
-# Warning: {{ . }}
-{{ end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -12,7 +8,7 @@ metadata:
 data:
   nsclass.yaml: |
     {{- include "nsclass.config" . | nindent 4 }}
-{{- if dig "create" true (.Values.lease | default dict) }}
+{{- if .Values.lease.create }}
 ---
 # The Lease for leader election, which `nsclass release` annotates. The chart creates it, so that it is deleted with the
 # release.

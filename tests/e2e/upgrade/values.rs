@@ -1,109 +1,69 @@
-//! Deprecated values of the chart.
-
-use std::fs;
+//! The values that Helm has stored for an installed release, and the values that the chart no longer has.
 
 use anyhow::{Result, ensure};
-use k8s_openapi::{ByteString, api::admissionregistration::v1::ValidatingWebhookConfiguration};
-use kube::{
-    Api,
-    api::{ListParams, Patch, PatchParams},
-};
-use nsclass_shared::api::namespace_class_crd;
 use nsclass_testkit::{
-    ControlPlane, Identity, ScratchDir, World,
-    helm::{CHART, Helm, set},
-    install::ensure_namespace,
-    released::{releases, run},
+    ControlPlane, Identity,
+    helm::{CHART, Helm, RELEASE},
+    released::RELEASES,
+    says,
 };
-use serde_json::json;
+use serde_json::Value;
 
-const FILES: &str = r#"certificates={"source":"Files","files":{"secret":"pair","bundleConfigMap":"trust"}}"#;
-
-/// The warnings of a rendered chart, and the other lines.
-fn split(rendered: &str) -> (Vec<&str>, Vec<&str>) {
-    rendered.lines().partition(|line| line.starts_with("# Warning: "))
+/// A value that the chart no longer has, and the message of the schema for it.
+struct OldValue {
+    setting: &'static str,
+    message: &'static str,
 }
 
+const LOCK_IS_NO_MAP: &str = "at '/policies/lock': value must be one of 'Guardrails', 'All', 'None'";
+
+const OLD_VALUES: [OldValue; 5] = [
+    OldValue { setting: "git.enabled=true", message: "at '/git': got object, want null" },
+    OldValue { setting: "policies.lock.enabled=true", message: LOCK_IS_NO_MAP },
+    OldValue { setting: r#"policies.lock.exemptUsers=["robot"]"#, message: LOCK_IS_NO_MAP },
+    OldValue { setting: r#"policies.lock.exemptGroups=["ops"]"#, message: LOCK_IS_NO_MAP },
+    OldValue {
+        setting: r#"certificates.files.bundleConfigMap="trust""#,
+        message: "at '/certificates/files': additional properties 'bundleConfigMap' not allowed",
+    },
+];
+
+/// If the chart ignored them, an upgrade would turn write-back off, or weaken the lock.
 #[test]
-fn deprecated_values_render_what_their_replacements_render() -> Result<()> {
+fn an_old_value_is_refused_by_name() -> Result<()> {
     let helm = Helm::find()?;
-    for (old, new, advice) in [
-        (r#"git={"enabled":true,"pollSeconds":7}"#, r#"writeback={"enabled":true,"pollSeconds":7}"#, "writeback"),
-        ("policies.lock.enabled=true", r#"policies.lock="All""#, "uses All"),
-        ("policies.lock.enabled=false", r#"policies.lock="None""#, "uses None"),
-        (r#"policies.lock={"exemptUsers":["robot"],"exemptGroups":["ops"]}"#, "git=null", "verb manage"),
-    ] {
-        let (before, after) = (helm.template(&[old])?.ok()?, helm.template(&[new])?.ok()?);
-        let (warnings, objects) = split(&before);
-        ensure!(warnings.iter().any(|warning| warning.contains(advice)), "{old}: {warnings:?}");
-        ensure!(split(&after) == (Vec::new(), objects), "{old} and {new} render different objects");
-    }
-    Ok(())
-}
+    for OldValue { setting, message } in OLD_VALUES {
+        let said = helm.template(&[setting])?;
 
-#[test]
-fn the_values_of_every_release_work_with_and_without_the_current_defaults() -> Result<()> {
-    let (helm, dir) = (Helm::find()?, ScratchDir::new("nsclass-chart-")?);
-    // `helm upgrade --reuse-values` replaces the defaults of the chart with those of the installed one.
-    let bare = dir.path().join("chart").display().to_string();
-    run("cp".as_ref(), ["-R", CHART, &bare])?;
-    for release in releases()? {
-        let values = release.join("values.json").display().to_string();
-        fs::copy(&values, format!("{bare}/values.yaml"))?;
-        let (with, without) = (helm.run(["template", CHART, "-f", &values])?, helm.run(["template", &bare])?);
-        ensure!(with.ok()? == without.ok()?, "{values}: a newer value needs a default in _deprecated.tpl");
+        ensure!(!said.is_success, "the chart accepts {setting}");
+        says(&said.complaints, &[message])?;
     }
-    Ok(())
-}
-
-#[test]
-fn without_a_cluster_the_bundle_config_map_is_accepted_only_if_the_webhook_fails_closed() -> Result<()> {
-    let helm = Helm::find()?;
-    ensure!(helm.template(&[FILES])?.ok()?.contains("cannot be read without a cluster"));
-    let open = helm.template(&[FILES, r#"webhook.failurePolicy="Ignore""#])?;
-    ensure!(!open.is_success && open.complaints.contains("set files.caBundle"), "{open}");
     Ok(())
 }
 
 #[tokio::test]
-async fn an_upgrade_reads_the_bundle_config_map_and_waits_for_held_removals() -> Result<()> {
+async fn an_upgrade_accepts_the_stored_values_of_the_last_release() -> Result<()> {
     let cp = ControlPlane::exclusive_without_crds().await?;
     let helm = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
-    let upgrade = || {
-        let command = ["upgrade", "--install", "nsclass", CHART, "--namespace=nsclass-system", "--no-hooks"];
-        helm.run(command.into_iter().chain(["--take-ownership", "--force-conflicts"]).chain(set(&[FILES])))
-    };
-    ensure_namespace(&cp.admin(), "nsclass-system").await?;
-    let said = upgrade()?;
-    ensure!(!said.is_success && said.complaints.contains("set files.caBundle"), "{said}");
-    let bundle = rcgen::generate_simple_self_signed(["localhost".to_owned()])?.cert.pem();
-    let map = json!({
-        "apiVersion": "v1", "kind": "ConfigMap",
-        "metadata": { "name": "trust", "namespace": "nsclass-system" }, "data": { "ca.crt": bundle },
-    });
-    cp.apply_yaml(&map.to_string()).await?;
+    let [name, namespace] = RELEASE;
+    let release = [name, CHART, "--namespace", namespace, "--no-hooks"];
 
-    let mut crd = json!(namespace_class_crd());
-    crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["status"]["properties"]["guard"] =
-        json!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true });
-    cp.apply_yaml(&crd.to_string()).await?;
-    let world = World::new(&cp, "upgrade");
-    world.class("team", json!({})).await?;
-    let hold = async |held| {
-        let status = Patch::Merge(json!({ "status": { "guard": { "held": held } } }));
-        world.classes().patch_status(&world.name("team"), &PatchParams::default(), &status).await
-    };
-    hold(json!([{ "cause": "LabelsLost", "namespaces": 40 }])).await?;
-    let said = upgrade()?;
-    ensure!(!said.is_success && said.complaints.contains("wait for confirmation"), "{said}");
+    // A null removes a stored key. If there is no such key, as in an install, Helm stores the null itself.
+    let values = format!("{RELEASES}/a3672c33/values.json");
+    let install = ["install", "--create-namespace", "--values", values.as_str(), "--set", "git=null"];
+    helm.run(install.into_iter().chain(release))?.ok()?;
+    let before = stored_values(&helm)?;
+    ensure!(before.get("git").is_some_and(Value::is_null), "Helm has not stored `git: null`: {before}");
 
-    hold(json!([])).await?;
-    let notes = upgrade()?.ok()?;
-    ensure!(notes.contains("Warning: certificates.files.bundleConfigMap is deprecated"), "{notes}");
-    let all = Api::<ValidatingWebhookConfiguration>::all(cp.admin()).list(&ListParams::default()).await?;
-    let mut bundles: Vec<_> =
-        all.into_iter().flat_map(|it| it.webhooks.unwrap_or_default()).map(|it| it.client_config.ca_bundle).collect();
-    bundles.dedup();
-    assert_eq!(bundles, [Some(ByteString(bundle.into_bytes()))]);
+    helm.run(["upgrade", "--reset-then-reuse-values"].into_iter().chain(release))?.ok()?;
+
+    assert_eq!(stored_values(&helm)?["policies"], before["policies"]);
     Ok(())
+}
+
+/// The values that Helm passes to the next upgrade.
+fn stored_values(helm: &Helm) -> Result<Value> {
+    let [name, namespace] = RELEASE;
+    let json = helm.run(["get", "values", name, "--namespace", namespace, "--output", "json"])?.ok()?;
+    Ok(serde_json::from_str(&json)?)
 }

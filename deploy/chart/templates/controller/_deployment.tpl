@@ -26,8 +26,6 @@ spec:
     metadata:
       labels: {{- include "nsclass.podLabels" (list . $component) | nindent 8 }}
       annotations:
-        # Tells the next upgrade that the policy nsclass-marks can leave other objects alone.
-        nsclass.io/requires-managed-label: "true"
         # Restarts pods for settings that need it. Other changes take effect without a restart.
         checksum/restart: {{ cat (include "nsclass.config.fixed" .) (include "nsclass.certificateSource" .) | sha256sum }}
         {{- with .Values.controller.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}

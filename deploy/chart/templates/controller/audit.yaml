@@ -1,4 +1,3 @@
-{{- include "nsclass.deprecated" . -}}
 {{- if include "nsclass.audits" . -}}
 # A standby refuses events and closes the connection, so the API server ends up connected to the leader.
 apiVersion: v1

@@ -1,2 +1,1 @@
-{{- include "nsclass.deprecated" . -}}
 {{ include "nsclass.controllerDeployment" (list . "controller" .Values.controller) }}

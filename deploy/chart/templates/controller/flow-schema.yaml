@@ -1,5 +1,4 @@
-{{- /* The value is missing after `helm upgrade --reuse-values`. */ -}}
-{{- if ne (toString (.Values.lease).flowSchema) "false" -}}
+{{- if .Values.lease.flowSchema -}}
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:

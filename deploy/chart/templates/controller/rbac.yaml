@@ -1,4 +1,3 @@
-{{- include "nsclass.deprecated" . -}}
 {{- $account := include "nsclass.controllerName" . -}}
 {{- $cluster := include "nsclass.clusterName" . -}}
 apiVersion: v1

@@ -1,4 +1,3 @@
-{{- include "nsclass.deprecated" . -}}
 {{- if eq .Values.certificates.source "BuiltIn" -}}
 {{- $cluster := include "nsclass.clusterName" . -}}
 # RBAC cannot limit what a webhook configuration contains. Without this policy, the controller's token could register a webhook for Secrets.

@@ -1,4 +1,3 @@
-{{- include "nsclass.deprecated" . -}}
 {{- /*
 What the API server asks the webhook about. Where the leader issues certificates this is a template, and the leader makes the configuration
 of it and keeps it so (admission.md A24). Else it is the configuration, whole, so that the controller needs no right to write one.

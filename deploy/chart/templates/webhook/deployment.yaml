@@ -1,4 +1,3 @@
-{{- include "nsclass.deprecated" . -}}
 {{- $selector := include "nsclass.selector" (list . "webhook") -}}
 apiVersion: apps/v1
 kind: Deployment

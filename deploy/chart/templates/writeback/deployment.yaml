@@ -1,4 +1,3 @@
-{{- include "nsclass.deprecated" . -}}
 {{- if eq (include "nsclass.writer" .) "writeback" -}}
 {{ include "nsclass.controllerDeployment" (list . "writeback" .Values.writeback.deployment) }}
 {{- end }}

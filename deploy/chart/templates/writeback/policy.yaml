@@ -1,4 +1,3 @@
-{{- include "nsclass.deprecated" . -}}
 {{- if eq (include "nsclass.writer" .) "writeback" -}}
 {{- $name := printf "%s-writeback" (include "nsclass.clusterName" .) -}}
 # RBAC cannot tell agreed states from the revisions of classes, which the controller applies. It cannot limit `create` to a name either.

@@ -1,4 +1,3 @@
-{{- include "nsclass.deprecated" . -}}
 {{- if eq (include "nsclass.writer" .) "writeback" -}}
 {{- $account := include "nsclass.writebackName" . -}}
 {{- $role := printf "%s-writeback" (include "nsclass.clusterName" .) -}}

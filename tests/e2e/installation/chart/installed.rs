@@ -5,18 +5,14 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::{
     api::{
-        admissionregistration::v1::ValidatingAdmissionPolicy,
-        apps::v1::Deployment,
-        coordination::v1::Lease,
-        core::v1::{ConfigMap, Pod},
-        flowcontrol::v1::PriorityLevelConfiguration,
+        coordination::v1::Lease, core::v1::ConfigMap, flowcontrol::v1::PriorityLevelConfiguration,
         rbac::v1::ClusterRole,
     },
     apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition,
 };
 use kube::{
     Api, Client, ResourceExt,
-    api::{ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, PostParams},
+    api::{ApiResource, DynamicObject, GroupVersionKind, ListParams},
     client::Body,
 };
 use nsclass_shared::names::controller_lease;
@@ -25,7 +21,6 @@ use nsclass_testkit::{
     helm::{CHART, Helm, RELEASE, set},
     install::ensure_accepted,
 };
-use serde_json::json;
 
 use crate::installation::chart::{
     stage::{Rendered, title},
@@ -102,27 +97,6 @@ async fn lease_has_its_own_queue(cp: &ControlPlane) -> Result<()> {
     Ok(())
 }
 
-/// An upgrade lets the policy of marks see all objects for as long as the pod of an older controller exists.
-async fn marks_wait_for_old_controllers(client: &Client, admin: &Helm) -> Result<()> {
-    let (pods, policies) =
-        (Api::<Pod>::namespaced(client.clone(), RELEASE[1]), Api::<ValidatingAdmissionPolicy>::all(client.clone()));
-    let is_narrow_after_upgrade = async || {
-        helm(admin, &["upgrade", "--reset-values"], RELEASE, &[])?;
-        anyhow::Ok(
-            json!(policies.get("nsclass-marks").await?.spec).to_string().contains(r#""key":"nsclass.io/managed""#),
-        )
-    };
-    let deployment = Api::<Deployment>::namespaced(client.clone(), RELEASE[1]).get("nsclass-controller").await?;
-    let mut pod = json!(deployment.spec.context("no spec")?.template);
-    pod["metadata"]["name"] = json!("old");
-    pod["metadata"]["annotations"] = json!({});
-    pods.create(&PostParams::default(), &serde_json::from_value(pod)?).await?;
-    ensure!(!is_narrow_after_upgrade().await?, "tenants can forge marks for the old controller");
-    pods.delete("old", &DeleteParams::default().grace_period(0)).await?;
-    ensure!(is_narrow_after_upgrade().await?, "the policy still sees all objects");
-    Ok(())
-}
-
 #[tokio::test]
 async fn the_chart_is_installed_upgraded_and_uninstalled_except_for_the_crds() -> Result<()> {
     let cp = ControlPlane::exclusive_without_crds().await?;
@@ -155,7 +129,7 @@ async fn the_chart_is_installed_upgraded_and_uninstalled_except_for_the_crds() -
         }
     }
     helm(&admin, &["upgrade", "--reset-values"], RELEASE, &["rbac.grants=true", "policies.lock=\"All\""])?;
-    marks_wait_for_old_controllers(&client, &admin).await?;
+    helm(&admin, &["upgrade", "--reset-values"], RELEASE, &[])?;
     ensure!(objects(&client, RELEASE[0]).await? == installed, "upgrades leave objects behind");
 
     // The API server aggregates the permissions for classes; an upgrade must not remove them.

@@ -274,9 +274,8 @@ fn the_schema_and_the_default_values_have_the_same_keys() -> Result<()> {
     list_values(&values, &schema, "", &mut paths);
     list_schema(&schema, "", &mut known);
     known.remove("/global");
-    // Deprecated values are accepted, but have no default.
+    // The schema accepts only a stored `git: null`, which has no default.
     known.remove("/git");
-    known.remove("/certificates/files/bundleConfigMap");
     let optional =
         |path: &String| path.starts_with("/certificates/certManager/issuerRef/") || path.contains("/resources/");
     known.retain(|path| !optional(path));
