@@ -50,14 +50,12 @@ pub(super) async fn installed(cp: &ControlPlane, world: &World) -> Result<()> {
     says(&said, &["the webhook's ServiceAccount", "may not create subjectaccessreviews"])?;
     set_rules(shipped).await?;
 
-    // An older chart has neither this field nor this policy.
-    let (bindings, crds) =
-        (Api::<ValidatingAdmissionPolicyBinding>::all(cp.admin()), Api::<CustomResourceDefinition>::all(cp.admin()));
+    // An older chart has no such field.
+    let crds = Api::<CustomResourceDefinition>::all(cp.admin());
     let (name, params) = ("namespaceclasses.nsclass.io", PatchParams::default());
     let current = json!({ "spec": { "versions": crds.get(name).await?.spec.versions } });
     let older: serde_json::Value = current.to_string().replace("\"haltedBy\":", "\"other\":").parse()?;
     crds.patch(name, &params, &Patch::Merge(older)).await?;
-    bindings.delete("nsclass-default-own-webhook", &DeleteParams::default()).await?;
     says(&check(cp, &Identity::Admin, &[], 0).await?, &["is older than this tool"])?;
     crds.patch(name, &params, &Patch::Merge(current)).await?;
 
@@ -73,7 +71,9 @@ pub(super) async fn installed(cp: &ControlPlane, world: &World) -> Result<()> {
     // One failure does not hide the next.
     let item = json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": { "name": "limits" } });
     world.class("limits", json!({ "resources": [item] })).await?;
+    let bindings = Api::<ValidatingAdmissionPolicyBinding>::all(cp.admin());
     bindings.delete("nsclass-git-secrets", &DeleteParams::default()).await?;
+    bindings.delete("nsclass-default-own-webhook", &DeleteParams::default()).await?;
     let said = check(cp, &Identity::Admin, &[], 1).await?;
     says(
         &said,
