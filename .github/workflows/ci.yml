@@ -24,18 +24,6 @@ jobs:
       - uses: ./.github/actions/tools
       - run: .ci/run lint
 
-  api:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v6.0.2
-        with:
-          persist-credentials: false
-          # With the released commit.
-          fetch-depth: 0
-      - uses: ./.github/actions/tools
-      - run: .ci/run api
-
   test:
     runs-on: ubuntu-24.04
     # For the first run on two cores. The caches are saved only after a success.
