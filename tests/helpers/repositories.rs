@@ -20,14 +20,13 @@ use nsclass_testkit::{
     git_server::{Https, Origin, Right},
 };
 use nsclass_writeback::{
-    audit::Audit,
+    author::Audit,
+    branch::{Settings, Worker, Workers, seal::Sealer},
     change::{Change, Message, ObjectKey, Prune, Remote, RepositoryKey, Resync, Streamed, Target, TargetKey, What},
     git::{Budget, SigningKey},
     metrics::WritebackMetrics,
     report::{Leadership, Notice, Reports, RepositoryReport, TargetReport},
-    rules::{credentials::Credentials, person::Person, url::RepositoryUrl},
-    seal::Sealer,
-    workers::{Settings, Worker, Workers},
+    spec::{credentials::Credentials, person::Person, url::RepositoryUrl},
 };
 use serde_json::{Value, json};
 use tempfile::TempDir;

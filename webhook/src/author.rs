@@ -23,7 +23,7 @@ use nsclass_shared::{
     identity::Gvk,
     names::GROUP,
 };
-use nsclass_writeback::rules::{
+use nsclass_writeback::spec::{
     access::{Question, VERBS},
     fault::Fault,
 };

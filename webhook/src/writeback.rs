@@ -15,7 +15,7 @@ use nsclass_shared::{
     class::finding::{Finding, Reason, Severity},
     config::Settings,
 };
-use nsclass_writeback::rules::{
+use nsclass_writeback::spec::{
     fault::{Fault, Reason as FaultReason},
     provider, target,
 };

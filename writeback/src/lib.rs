@@ -6,29 +6,27 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `spec` | checks providers, targets and rules, also for the webhook |
+//! | [`spec`] | checks providers, targets and rules, also for the webhook |
 //! | `reconcile` | starts the watches and workers that they need, and writes their statuses |
 //! | `watch` | turns the events of live objects into messages |
-//! | `author` | finds who made a change, from audit events |
+//! | [`author`] | finds who made a change, from audit events |
 //! | [`change`] | the messages to a worker, and the batches that they become |
 //! | `merge` | decides what is written, from the agreed state |
-//! | `branch` | one worker for each branch, which edits the files, commits and pushes |
+//! | [`branch`] | one worker for each branch, which edits the files, commits and pushes |
 //! | [`git`] | runs the `git` program |
 //! | [`report`] | what workers and watches tell the reconciler |
 
-mod author;
-mod branch;
+pub mod author;
+pub mod branch;
 pub mod change;
 pub mod git;
 mod merge;
 pub mod metrics;
 mod reconcile;
-mod released;
 pub mod report;
 mod run;
-mod spec;
-mod watch;
+pub mod spec;
+pub mod watch;
 
 pub use reconcile::process::{Process, PublishEvent};
-pub use released::*;
 pub use run::{ensure_key, start};

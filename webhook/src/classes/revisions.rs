@@ -26,7 +26,7 @@ use nsclass_shared::{
     names::REVISION_LABEL,
     runtime::{Unscoped, WATCH_SECONDS, sentence, watch_in_pages},
 };
-use nsclass_writeback::text_object::TextObject;
+use nsclass_writeback::watch::text_object::TextObject;
 use serde_json::value::RawValue;
 use tokio_util::sync::CancellationToken;
 

@@ -18,7 +18,7 @@ use nsclass_shared::{
     mutex::lock,
     runtime::{WATCH_SECONDS, watch_in_pages},
 };
-use nsclass_writeback::text_object::TextObject;
+use nsclass_writeback::watch::text_object::TextObject;
 use prometheus::IntCounter;
 use tokio_util::sync::CancellationToken;
 

@@ -12,7 +12,7 @@ use nsclass_shared::{
     kinds::Kinds,
     names::GROUP,
 };
-use nsclass_writeback::rules::{
+use nsclass_writeback::spec::{
     access::{Question, check_author},
     fault::Fault,
     kinds, served,

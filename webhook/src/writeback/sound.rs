@@ -5,7 +5,7 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 use futures::{FutureExt, future::BoxFuture};
 use nsclass_shared::{config::Settings, names::GROUP};
-use nsclass_writeback::rules::fault::Fault;
+use nsclass_writeback::spec::fault::Fault;
 use serde::de::DeserializeOwned;
 
 use super::{disabled_warning, finding};

@@ -19,7 +19,7 @@ use nsclass_manifests::live;
 use nsclass_shared::{mutex::lock, runtime::watch_cluster};
 use nsclass_testkit::{ControlPlane, Options, eventually, git_server::Origin, lacks};
 use nsclass_writeback::{
-    audit::{Audit, Receiver, serve},
+    author::{Audit, Receiver, serve},
     change::{Change, Message, What},
     metrics::WritebackMetrics,
 };
@@ -234,7 +234,7 @@ fn compare(origin: &Origin, made: &HashMap<(String, String), String>) -> Result<
         let level = diff.lines().find_map(|line| line.strip_prefix("+  level: ")).map(str::to_owned);
         let name = commit.subject.rsplit('/').next().unwrap_or_default().to_owned();
         let Some(who) = level.and_then(|level| made.get(&(name, level))) else { continue };
-        let shown = nsclass_writeback::rules::person::Person::of_user(who).to_string();
+        let shown = nsclass_writeback::spec::person::Person::of_user(who).to_string();
         if commit.author == shown {
             right += 1;
         } else {

@@ -9,7 +9,7 @@ use nsclass_testkit::{
 };
 use nsclass_writeback::{
     change::Remote,
-    rules::{credentials::Credentials, url::Transport},
+    spec::{credentials::Credentials, url::Transport},
 };
 
 use crate::helpers::repositories::{FILES, Live, Stage, Wanted, remote};

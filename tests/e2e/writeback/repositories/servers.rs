@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use nsclass_testkit::git_server::{BROKEN, Fault, Https, Origin};
-use nsclass_writeback::{change::Remote, rules::url::RepositoryUrl};
+use nsclass_writeback::{change::Remote, spec::url::RepositoryUrl};
 
 use crate::helpers::repositories::{FILES, Live, Stage, Wanted, https};
 

@@ -86,14 +86,14 @@ async fn bad20_the_server_refuses_paths_outside_the_repository_and_invalid_branc
         let answer = create_in::<GitTarget>(&client, &object("GitTarget", "bad-path", &target(path))).await;
         ensure_refused(answer, &["spec.path"])?;
         ensure!(
-            nsclass_writeback::rules::path::check(path).is_some(),
+            nsclass_writeback::spec::path::check(path).is_some(),
             "our check accepts {path:?}, the server does not"
         );
     }
     for (index, path) in [".", "a", "clusters/prod", ".github/x", "a..b", "a~b", "a.git", "für"].iter().enumerate() {
         create_in::<GitTarget>(&client, &object("GitTarget", &format!("good-path-{index}"), &target(path))).await?;
         ensure!(
-            nsclass_writeback::rules::path::check(path).is_none(),
+            nsclass_writeback::spec::path::check(path).is_none(),
             "the server accepts {path:?}, our check does not"
         );
     }
@@ -103,7 +103,7 @@ async fn bad20_the_server_refuses_paths_outside_the_repository_and_invalid_branc
         let answer = create_in::<GitTarget>(&client, &object("GitTarget", "bad-branch", &spec)).await;
         ensure_refused(answer, &["spec.branch"])?;
         ensure!(
-            !nsclass_writeback::rules::branch::is_branch(branch),
+            !nsclass_writeback::spec::branch::is_branch(branch),
             "our check accepts {branch:?}, the server does not"
         );
     }

@@ -10,7 +10,7 @@ use nsclass_testkit::{
 };
 use nsclass_writeback::{
     change::{Message, Prune, Remote, Resync, Unfit},
-    rules::message::MessageTemplate,
+    spec::message::MessageTemplate,
 };
 use serde_json::json;
 

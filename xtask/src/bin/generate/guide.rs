@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use nsclass_manifests::verdict::{self, Severity};
 use nsclass_shared::reason::{Hint, Reason, Remark};
 use nsclass_testkit::helm::chart_file;
-use nsclass_writeback::rules::{WritebackReason, failure::Failure, fault};
+use nsclass_writeback::spec::{WritebackReason, failure::Failure, fault};
 use serde_json::Value;
 
 use crate::{lock, markdown::table, tree::GeneratedFile};
