@@ -25,6 +25,7 @@ mod scoped_client;
 mod sentence;
 mod supervise;
 mod telemetry;
+mod text_object;
 mod timeline;
 mod trim;
 mod watch;
@@ -54,6 +55,7 @@ pub use scoped_client::{Scoped, ScopedClient, Unscoped};
 pub use sentence::sentence;
 pub use supervise::{Ended, Supervisor, stop_on_signal};
 pub use telemetry::{LogFormat, init_logs};
+pub use text_object::TextObject;
 pub use timeline::{Timeline, WentBack};
 pub use trim::{KeepManagedFields, TrimAnswers};
 pub use watch::{

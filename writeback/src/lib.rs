@@ -26,7 +26,7 @@ mod reconcile;
 pub mod report;
 mod run;
 pub mod spec;
-pub mod watch;
+mod watch;
 
 pub use reconcile::process::{Process, PublishEvent};
 pub use run::{ensure_key, start};

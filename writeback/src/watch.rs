@@ -3,7 +3,6 @@
 mod listing;
 pub mod noise;
 mod stream;
-pub mod text_object;
 pub(crate) mod trial;
 
 use std::{

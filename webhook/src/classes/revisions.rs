@@ -24,9 +24,8 @@ use nsclass_shared::{
     json::Json,
     mutex::lock,
     names::REVISION_LABEL,
-    runtime::{Unscoped, WATCH_SECONDS, sentence, watch_in_pages},
+    runtime::{TextObject, Unscoped, WATCH_SECONDS, sentence, watch_in_pages},
 };
-use nsclass_writeback::watch::text_object::TextObject;
 use serde_json::value::RawValue;
 use tokio_util::sync::CancellationToken;
 

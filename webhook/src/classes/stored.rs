@@ -16,9 +16,8 @@ use nsclass_shared::{
     api::NamespaceClass,
     class::{keys::ClassKeys, rights::to_suspend},
     mutex::lock,
-    runtime::{WATCH_SECONDS, watch_in_pages},
+    runtime::{TextObject, WATCH_SECONDS, watch_in_pages},
 };
-use nsclass_writeback::watch::text_object::TextObject;
 use prometheus::IntCounter;
 use tokio_util::sync::CancellationToken;
 

@@ -8,12 +8,13 @@ use kube::{
     api::ApiResource,
     runtime::watcher::{Config, Event},
 };
-use nsclass_shared::runtime::{Latch, ScopeHandle, WATCH_SECONDS, follow_watch, watch_cluster, watch_namespaced};
+use nsclass_shared::runtime::{
+    Latch, ScopeHandle, TextObject, WATCH_SECONDS, follow_watch, watch_cluster, watch_namespaced,
+};
 use serde::de::DeserializeOwned;
 use tokio_util::sync::CancellationToken;
 
 use super::{objects::Cache, parts::WriteBack};
-use crate::watch::text_object::TextObject;
 
 /// Watches a kind until shutdown and stores its objects. Changes in namespaces in `scope` trigger the reconciler
 /// (scope.md S31). For a cluster-scoped kind there is no scope, and every change triggers it.

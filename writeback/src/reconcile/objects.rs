@@ -11,11 +11,10 @@ use nsclass_shared::{
     api::{ClusterWatchRule, GitProvider, GitTarget, WatchRule},
     mutex::lock,
     names::SUSPEND_ANNOTATION,
+    runtime::TextObject,
 };
 use serde::de::DeserializeOwned;
 use serde_json::json;
-
-use crate::watch::text_object::TextObject;
 
 /// The cached objects of all four kinds.
 #[derive(Debug, Default)]

@@ -11,10 +11,10 @@ use std::{
 
 use kube::{ResourceExt, api::ApiResource, runtime::watcher::Event};
 use nsclass_manifests::identity::LiveId;
-use nsclass_shared::json::is_private_key;
+use nsclass_shared::{json::is_private_key, runtime::TextObject};
 use serde_json::{Value, json};
 
-use super::{noise::is_published, text_object::TextObject};
+use super::noise::is_published;
 use crate::{
     change::{Change, MAX_LISTED, Message, Resync, Streamed, TargetKey, Unfit, What},
     merge::Origin,

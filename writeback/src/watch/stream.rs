@@ -8,14 +8,13 @@ use kube::{
     api::ApiResource,
     runtime::watcher::{self, Config, Event},
 };
-use nsclass_shared::runtime::{ScopeHandle, ServedKinds, Unscoped, WATCH_SECONDS, watch_cluster, watch_namespaced};
+use nsclass_shared::runtime::{
+    ScopeHandle, ServedKinds, TextObject, Unscoped, WATCH_SECONDS, watch_cluster, watch_namespaced,
+};
 use prometheus::IntCounter;
 use tokio_util::sync::CancellationToken;
 
-use super::{
-    listing::{Alive, StreamListing},
-    text_object::TextObject,
-};
+use super::listing::{Alive, StreamListing};
 use crate::{
     branch::Worker,
     change::{Basis, Streamed, TargetKey},

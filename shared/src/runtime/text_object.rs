@@ -10,9 +10,10 @@ use kube::{
     Resource,
     core::{ApiResource, DynamicResourceScope, ObjectMeta},
 };
-use nsclass_shared::catalog::is_suspended;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, value::RawValue};
+
+use crate::catalog::is_suspended;
 
 /// An object as text, with the parsed metadata that we need.
 #[derive(Clone, Debug)]
@@ -70,7 +71,7 @@ impl TextObject {
     }
 
     /// Whether it has the annotation `nsclass.io/suspend: "true"`.
-    pub(crate) fn is_suspended(&self) -> bool {
+    pub fn is_suspended(&self) -> bool {
         #[derive(Deserialize)]
         struct Annotations {
             annotations: BTreeMap<String, String>,
@@ -80,7 +81,10 @@ impl TextObject {
     }
 
     /// The object without `managedFields`, and their entries as text. Anybody can write anything into them.
-    pub(crate) fn split_managers(&self) -> serde_json::Result<(Cow<'_, Self>, Vec<&RawValue>)> {
+    ///
+    /// # Errors
+    /// If the metadata cannot be parsed.
+    pub fn split_managers(&self) -> serde_json::Result<(Cow<'_, Self>, Vec<&RawValue>)> {
         #[derive(Deserialize)]
         struct Managed<'t> {
             #[serde(borrow, rename = "managedFields")]
