@@ -18,6 +18,7 @@ mod overlay;
 mod support;
 
 use std::{
+    collections::HashSet,
     fmt::Write,
     fs,
     time::{Duration, Instant},
@@ -149,7 +150,8 @@ fn main() {
     let changes = [Change::Put(live)];
     let [parse, scanned, edit] =
         fastest([&mut || assert!(parse_only(&small) >= documents), &mut || drop(whole(&small, &kinds)), &mut || {
-            let plan = plan(&judged, &kinds, &Options::default(), Policy::default(), &changes).unwrap();
+            let plan =
+                plan(&judged, &kinds, &Options::default(), Policy::default(), &changes, &HashSet::new()).unwrap();
             assert_eq!(plan.files.len(), 1);
         }]);
     drop(judged);

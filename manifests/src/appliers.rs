@@ -7,7 +7,6 @@ pub type Key = (&'static str, &'static str);
 
 /// A program that applies manifests.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Tool {
     /// Its name in messages.
     pub name: &'static str,

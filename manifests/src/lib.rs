@@ -21,6 +21,8 @@
 //! `record`.
 //!
 //! ```
+//! use std::collections::HashSet;
+//!
 //! use nsclass_manifests::folder::Options;
 //! use nsclass_manifests::plan::{Change, Policy, plan};
 //! use nsclass_manifests::{judge, kinds::KindTable, limits::Limits, path::FolderPath, scan::scan, source::MapSource};
@@ -39,7 +41,7 @@
 //!     "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "namespace": "team-a"},
 //!     "data": {"level": "debug"},
 //! });
-//! let plan = plan(&folder, &kinds, &options, Policy::default(), &[Change::Put(live)]).unwrap();
+//! let plan = plan(&folder, &kinds, &options, Policy::default(), &[Change::Put(live)], &HashSet::new()).unwrap();
 //! let after = plan.files[&FolderPath::new("settings.yaml").unwrap()].after.as_ref().unwrap();
 //! assert!(after.ends_with(b"data:\n  level: debug # or debug\n"));
 //! ```

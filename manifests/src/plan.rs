@@ -94,18 +94,10 @@ pub struct Plan {
     pub kept: Vec<(usize, Refusal)>,
     /// Notes for the user, such as a new file that no kustomization deploys.
     pub notes: Vec<Finding>,
-    /// The folder after the change, or `None` if no file changes.
-    pub folder: Option<Folder>,
-}
-
-/// A plan, and what it means for later changes of a base.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Planned {
-    /// The files to write.
-    pub plan: Plan,
     /// The values of a base that a patch overrides for the first time (F74).
     pub overrides: Vec<Override>,
+    /// The folder after the change, or `None` if no file changes.
+    pub folder: Option<Folder>,
 }
 
 impl Plan {
@@ -137,49 +129,20 @@ impl fmt::Display for Plan {
 /// Plans the file changes for these live changes. Changes that cannot be written are listed in [`Plan::refused`], and
 /// the others are planned without them.
 ///
+/// The caller knows that nothing replaces a `${NAME}` in the documents of the `literal` objects. Such a text can then
+/// be changed, except in an overlay.
+///
 /// # Errors
 /// If nothing can be written: the folder is not valid, or the new files would not render to the live objects (F33).
+#[allow(clippy::implicit_hasher, reason = "all callers have the default one")]
 pub fn plan(
     folder: &Folder,
     kinds: &dyn Kinds,
     options: &Options,
     policy: Policy,
     changes: &[Change],
-) -> Result<Plan, Refusal> {
-    Ok(plan_in_full(folder, kinds, options, policy, changes, &HashSet::new())?.plan)
-}
-
-/// [`plan_in_full`] without the overrides.
-///
-/// # Errors
-/// As [`plan`].
-#[deprecated(since = "0.8.0", note = "use `plan_in_full`")]
-#[allow(clippy::implicit_hasher, reason = "all callers have the default one")]
-pub fn plan_with_literals(
-    folder: &Folder,
-    kinds: &dyn Kinds,
-    options: &Options,
-    policy: Policy,
-    changes: &[Change],
     literal: &HashSet<LiveId>,
 ) -> Result<Plan, Refusal> {
-    Ok(plan_in_full(folder, kinds, options, policy, changes, literal)?.plan)
-}
-
-/// As [`plan`], and names the values of a base that the plan overrides. The caller knows that nothing replaces a
-/// `${NAME}` in the documents of the `literal` objects. Such a text can then be changed, except in an overlay.
-///
-/// # Errors
-/// As [`plan`].
-#[allow(clippy::implicit_hasher, reason = "all callers have the default one")]
-pub fn plan_in_full(
-    folder: &Folder,
-    kinds: &dyn Kinds,
-    options: &Options,
-    policy: Policy,
-    changes: &[Change],
-    literal: &HashSet<LiveId>,
-) -> Result<Planned, Refusal> {
     if !folder.verdict().is_valid() {
         return Err(Refusal::NotValid(folder.verdict().message()));
     }
@@ -210,7 +173,7 @@ pub fn plan_in_full(
         put::file(&inputs, &mut draft, &path, puts, &mut refused);
     }
     delete::delete(&inputs, &mut draft, deletes, &mut refused);
-    Ok(Planned { plan: finish(&inputs, draft, refused)?, overrides: Vec::new() })
+    finish(&inputs, draft, refused)
 }
 
 /// Whether each change is the last one for its object. Earlier ones are skipped.

@@ -4,7 +4,13 @@
 //! An application is a kustomization that no other one uses and that is no Component. It is manageable if the operator
 //! would accept it as the path of a target, with `namespaceContext` where it sets no namespace.
 
-use std::{collections::BTreeMap, fs, path::Path, process::Command, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashSet},
+    fs,
+    path::Path,
+    process::Command,
+    sync::Arc,
+};
 
 use nsclass_manifests::{
     folder::{Folder, Options},
@@ -212,7 +218,7 @@ fn edit(application: &Application, directory: &Path, path: &FolderPath, counts: 
     let policy = Policy { new_patches: true, ..Policy::default() };
     counts.objects += live.len();
     for object in &live {
-        let unchanged = plan(folder, kinds, options, policy, &[Change::Put(object.clone())]);
+        let unchanged = plan(folder, kinds, options, policy, &[Change::Put(object.clone())], &HashSet::new());
         if !unchanged.is_ok_and(|plan| plan.is_empty()) {
             counts.changed += 1;
             println!(
@@ -230,7 +236,7 @@ fn edit(application: &Application, directory: &Path, path: &FolderPath, counts: 
         return;
     }
     counts.edits += 1;
-    let planned = plan(folder, kinds, options, policy, &[Change::Put(edited)]);
+    let planned = plan(folder, kinds, options, policy, &[Change::Put(edited)], &HashSet::new());
     match planned {
         Ok(plan) if plan.refused.is_empty() && !plan.is_empty() => {
             counts.accepted += 1;

@@ -1,6 +1,7 @@
 //! Measures one edit in a repository of 4,500 documents, from reading the files to the checked plan.
 
 use std::{
+    collections::HashSet,
     fmt::Write,
     sync::Arc,
     time::{Duration, Instant},
@@ -58,7 +59,7 @@ pub(crate) fn edit() -> Duration {
     let (_, mut live) = folder.values(&FolderPath::new("base/7/f3.yaml").unwrap()).unwrap().swap_remove(0);
     live["spec"]["paused"] = true.into();
     let policy = Policy { new_patches: true, ..Policy::default() };
-    let plan = plan(&folder, &kinds, &options, policy, &[Change::Put(live)]).unwrap();
+    let plan = plan(&folder, &kinds, &options, policy, &[Change::Put(live)], &HashSet::new()).unwrap();
     assert_eq!(plan.files.len(), 2, "{:?}", plan.refused);
     start.elapsed()
 }

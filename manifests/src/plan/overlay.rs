@@ -21,7 +21,7 @@ mod write;
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Change, FileChange, Inputs, Override, Plan, Planned, Refusal};
+use super::{Change, FileChange, Inputs, Override, Plan, Refusal};
 use crate::{folder::Folder, judge::judge_overlay, overlay::Overlay, path::FolderPath};
 use wanted::{Need, need};
 
@@ -34,9 +34,8 @@ pub(super) fn plan(
     overlay: &Overlay,
     changes: &[Change],
     is_last: &[bool],
-) -> Result<Planned, Refusal> {
+) -> Result<Plan, Refusal> {
     let mut plan = Plan::default();
-    let mut overrides = Vec::new();
 
     let mut pending = Vec::new();
     for (at, change) in changes.iter().enumerate().filter(|(at, _)| is_last[*at]) {
@@ -52,14 +51,14 @@ pub(super) fn plan(
         }
     }
     if pending.is_empty() {
-        return Ok(Planned { plan, overrides });
+        return Ok(plan);
     }
 
     let mut folder = inputs.folder.clone();
     let mut write = |indexes: &[usize]| -> Result<(), Refusal> {
         let changes: Vec<&Change> = indexes.iter().map(|at| &changes[*at]).collect();
         let current = folder.overlay.as_deref().unwrap_or(overlay);
-        folder = apply(&Inputs { folder: &folder, ..*inputs }, current, &changes, &mut overrides)?;
+        folder = apply(&Inputs { folder: &folder, ..*inputs }, current, &changes, &mut plan.overrides)?;
         Ok(())
     };
     let written_together = write(&pending);
@@ -67,13 +66,14 @@ pub(super) fn plan(
         if pending.len() == 1 {
             return Err(refusal);
         }
-        plan.refused.extend(write_separately(&pending, write));
+        let refused = write_separately(&pending, write);
+        plan.refused.extend(refused);
         plan.refused.sort_by_key(|(at, _)| *at);
     }
 
     plan.files = changed(overlay, folder.overlay.as_deref().unwrap_or(overlay));
     plan.folder = (!plan.files.is_empty()).then_some(folder);
-    Ok(Planned { plan, overrides })
+    Ok(plan)
 }
 
 /// Writes the changes one by one, so that each object gets the form of patch that suits it. Returns the refused ones.

@@ -2,6 +2,7 @@
 //! nothing may be written.
 
 use std::{
+    collections::HashSet,
     fmt::Write,
     fs,
     os::unix::fs::{PermissionsExt, symlink},
@@ -185,7 +186,15 @@ fn a_very_wide_and_a_very_deep_tree_are_read() {
 
 fn change(directory: &Path) -> Plan {
     let live = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "team-a"}, "data": {"k": "v"}});
-    plan(&read(directory), &KindTable::builtin(), &Options::default(), Policy::default(), &[Change::Put(live)]).unwrap()
+    plan(
+        &read(directory),
+        &KindTable::builtin(),
+        &Options::default(),
+        Policy::default(),
+        &[Change::Put(live)],
+        &HashSet::new(),
+    )
+    .unwrap()
 }
 
 #[test]

@@ -7,7 +7,7 @@ mod images;
 mod objects;
 mod prod;
 
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 use crate::support::{
     kustomize,
@@ -144,7 +144,7 @@ fn live(folder: &Folder, resource: &str, name: &str) -> Value {
 
 fn planned(folder: &Folder, new_patches: bool, changes: &[Change]) -> Result<Plan, Refusal> {
     let policy = Policy { new_patches, ..Policy::default() };
-    plan(folder, &KindTable::builtin(), &Options::default(), policy, changes)
+    plan(folder, &KindTable::builtin(), &Options::default(), policy, changes, &HashSet::new())
 }
 
 /// The changed files of a plan: their path, and the lines that were removed and added.

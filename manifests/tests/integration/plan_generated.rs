@@ -3,7 +3,7 @@
 
 use std::{
     cell::Cell,
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashSet},
 };
 
 use crate::support::{
@@ -127,7 +127,7 @@ fn attempt(dice: &mut Dice<'_>, files: &Files) -> Result<u32, String> {
     let new_files = if dice.rarely(2) { NewFiles::Contextual } else { NewFiles::Explicit };
     let policy = Policy { new_files, ..Policy::default() };
     // Refusing a change is always allowed. Writing something other than the live object never is.
-    let Ok(plan) = plan(&before, &kinds, &options, policy, &changes) else { return Ok(0) };
+    let Ok(plan) = plan(&before, &kinds, &options, policy, &changes, &HashSet::new()) else { return Ok(0) };
     let refused: BTreeSet<usize> = plan.refused.iter().map(|(at, _)| *at).collect();
     let files_after = applied(files, &plan);
     let after = world::folder_with(&files_after, &options, kinds.clone());
@@ -179,7 +179,7 @@ fn attempt(dice: &mut Dice<'_>, files: &Files) -> Result<u32, String> {
     let accepted: Vec<Change> =
         changes.iter().enumerate().filter(|(at, _)| !refused.contains(at)).map(|(_, change)| change.clone()).collect();
     let puts: Vec<Change> = accepted.iter().filter(|change| matches!(change, Change::Put(_))).cloned().collect();
-    let again = nsclass_manifests::plan::plan(&after, &kinds, &options, policy, &puts)
+    let again = nsclass_manifests::plan::plan(&after, &kinds, &options, policy, &puts, &HashSet::new())
         .map_err(|refusal| format!("a second run is refused: {refusal}"))?;
     if !again.is_empty() || !again.refused.is_empty() {
         return Err(format!("a second run changes {again} and refuses {:?}", again.refused));

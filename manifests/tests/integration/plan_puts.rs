@@ -1,5 +1,7 @@
 //! Tests writing live objects into their documents (folders.md F30-F39).
 
+use std::collections::HashSet;
+
 use crate::support::{
     examples,
     world::{self, Files, files},
@@ -35,7 +37,7 @@ fn planned(files: &Files, policy: Policy, changes: &[Change]) -> Result<Plan, Re
 
 fn planned_with(files: &Files, options: &Options, policy: Policy, changes: &[Change]) -> Result<Plan, Refusal> {
     let folder = world::folder(files, options);
-    plan(&folder, &KindTable::builtin(), options, policy, changes)
+    plan(&folder, &KindTable::builtin(), options, policy, changes, &HashSet::new())
 }
 
 /// The path and the new text of the only changed file of a plan.
@@ -92,8 +94,9 @@ fn f31_what_kustomize_writes_into_subjects_is_not_written_back() {
     assert_eq!(binding["subjects"][0]["namespace"], "team-a");
     assert_eq!(binding["subjects"][1]["namespace"], "team-a");
     let kinds = KindTable::builtin();
-    let put =
-        |live: &Value| plan(&folder, &kinds, &Options::default(), Policy::default(), &[Change::Put(live.clone())]);
+    let put = |live: &Value| {
+        plan(&folder, &kinds, &Options::default(), Policy::default(), &[Change::Put(live.clone())], &HashSet::new())
+    };
     assert!(put(&binding).unwrap().is_empty());
     // With another order and one subject less, there is still no namespace to write.
     binding["subjects"] = json!([binding["subjects"][1], binding["subjects"][0]]);
@@ -117,8 +120,14 @@ fn f22_f33_nothing_is_written_if_a_kustomization_replaces_the_namespace() {
         for namespace in ["team-a", "team-b"] {
             let mut live = web(7);
             live["metadata"]["namespace"] = json!(namespace);
-            let result =
-                plan(&folder, &KindTable::builtin(), &Options::default(), Policy::default(), &[Change::Put(live)]);
+            let result = plan(
+                &folder,
+                &KindTable::builtin(),
+                &Options::default(),
+                Policy::default(),
+                &[Change::Put(live)],
+                &HashSet::new(),
+            );
             assert!(matches!(result, Err(Refusal::NotValid(_))), "{name}: {result:?}");
         }
         let words = folder.verdict().message();

@@ -10,7 +10,7 @@ use nsclass_manifests::{
     identity::LiveId,
     kinds::Kinds,
     path::FolderPath,
-    plan::{self, Override, Planned, Policy, Refusal},
+    plan::{self, Override, Plan, Policy, Refusal},
 };
 
 use super::{
@@ -72,13 +72,13 @@ pub(crate) fn prepare(
 
 /// Refuses a plan with an unsafe file name, because the commit could not be checked out. New files are named after
 /// objects.
-fn with_safe_names(planned: Planned) -> Result<Planned, Refusal> {
-    let new = planned.plan.files.iter().filter(|(_, file)| file.before.is_none()).map(|(path, _)| path);
+fn with_safe_names(plan: Plan) -> Result<Plan, Refusal> {
+    let new = plan.files.iter().filter(|(_, file)| file.before.is_none()).map(|(path, _)| path);
     match new.into_iter().find_map(|path| Some((path.clone(), path.components().find_map(unsafe_name)?))) {
         Some((path, why)) => {
             Err(Refusal::NewFile { path, what: format!("the path {why}; write the document by hand") })
         }
-        None => Ok(planned),
+        None => Ok(plan),
     }
 }
 
@@ -121,9 +121,9 @@ impl Planner<'_> {
             return;
         }
         let all: Vec<plan::Change> = changes.iter().map(|(_, change)| change.clone()).collect();
-        let planned = plan::plan_in_full(self.folder(), self.kinds, self.options, self.policy, &all, self.literal);
+        let planned = plan::plan(self.folder(), self.kinds, self.options, self.policy, &all, self.literal);
         match planned.and_then(with_safe_names) {
-            Ok(planned) => self.take(changes, planned),
+            Ok(plan) => self.take(changes, plan),
             Err(refusal) if changes.len() == 1 => {
                 self.refuse(&changes[0].0, refusal.category(), refusal.to_string());
             }
@@ -131,8 +131,8 @@ impl Planner<'_> {
         }
     }
 
-    fn take(&mut self, changes: &[(LiveId, plan::Change)], Planned { plan, overrides, .. }: Planned) {
-        self.out.overrides.extend(overrides);
+    fn take(&mut self, changes: &[(LiveId, plan::Change)], plan: Plan) {
+        self.out.overrides.extend(plan.overrides);
         for (at, refusal) in &plan.refused {
             match refusal {
                 // The object to delete has no document, so there is nothing to do.

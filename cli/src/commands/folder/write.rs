@@ -3,7 +3,7 @@ use std::{collections::HashSet, process::ExitCode};
 use anyhow::Result;
 use nsclass_manifests::{
     changeset,
-    plan::{Change, FileChange, Override, Plan, Planned, Policy, Refusal, plan_in_full},
+    plan::{Change, FileChange, Override, Plan, Policy, Refusal, plan},
 };
 use similar::TextDiff;
 
@@ -31,9 +31,9 @@ pub(super) fn run(
         check::findings(loaded.folder.verdict().refusals(), out)?;
     }
 
-    let planned = plan_in_full(&loaded.folder, &loaded.kinds, &loaded.options, policy, changes, &HashSet::new());
-    let Planned { plan, overrides, .. } = match planned {
-        Ok(planned) => planned,
+    let planned = plan(&loaded.folder, &loaded.kinds, &loaded.options, policy, changes, &HashSet::new());
+    let plan = match planned {
+        Ok(plan) => plan,
         Err(refusal) => return refused(&[refusal], out),
     };
     if !plan.refused.is_empty() {
@@ -45,8 +45,8 @@ pub(super) fn run(
         out.line(format!("{}: {kept}", out.paint(Style::Warning, "kept")))?;
     }
     check::findings(&plan.notes, out)?;
-    if !overrides.is_empty() {
-        let fields: Vec<String> = overrides.iter().map(|field| one_line(&field.to_string())).collect();
+    if !plan.overrides.is_empty() {
+        let fields: Vec<String> = plan.overrides.iter().map(|field| one_line(&field.to_string())).collect();
         out.complain(Style::Warning, "note", &format!("{}:\n  {}", Override::CONSEQUENCE, fields.join("\n  ")));
     }
 

@@ -4,7 +4,10 @@
 // Each caller uses only a part of this module. Clippy does not treat the helpers as tests.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::Arc,
+};
 
 use nsclass_manifests::{
     folder::{Folder, Options},
@@ -109,7 +112,8 @@ fn puts_back(folder: &Folder, kinds: &KindTable) {
             }
         }
     }
-    let plan = plan(folder, kinds, &Options::default(), Policy::default(), &changes).expect("putting back is allowed");
+    let plan = plan(folder, kinds, &Options::default(), Policy::default(), &changes, &HashSet::new())
+        .expect("putting back is allowed");
     assert!(plan.is_empty(), "putting back what is there changes\n{plan}{:?}", plan.files);
     for (_, refusal) in &plan.refused {
         assert!(matches!(refusal.category(), "secret" | "encrypted"), "{refusal}");

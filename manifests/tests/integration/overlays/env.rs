@@ -1,6 +1,6 @@
 //! A patch for the variables of a container does not get in the way of later changes in the base.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use proptest::{prelude::*, sample::select};
 
@@ -163,7 +163,8 @@ fn f77_without_new_patches_a_json_patch_for_other_fields_gets_no_variable() {
     let mut live = prod.get("web").unwrap();
     set_env(&mut live, 0, "D", Some("new"));
     let folder = overlay(&prod.0, "prod");
-    let refusal = plan(&folder, &super::kinds(), &Options::default(), Policy::default(), &[Change::Put(live)]);
+    let refusal =
+        plan(&folder, &super::kinds(), &Options::default(), Policy::default(), &[Change::Put(live)], &HashSet::new());
     let refusal = refusal.unwrap_err().to_string();
     assert!(refusal.contains("has no strategic merge patch for this object"), "{refusal}");
 }

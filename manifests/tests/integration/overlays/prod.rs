@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use nsclass_manifests::plan::{NewFiles, plan_in_full};
+use nsclass_manifests::plan::NewFiles;
 
 use super::{Change, Files, Options, Policy, Value, files, kustomize, overlay, plan, world};
 
@@ -62,7 +62,8 @@ impl Prod {
     /// Writes what can be written. Returns the first refusal.
     pub fn write(&mut self, changes: &[Change]) -> Result<(), String> {
         let policy = Policy { new_patches: true, new_files: NewFiles::Contextual, ..Policy::default() };
-        let plan = plan(&overlay(&self.0, "prod"), &super::kinds(), &Options::default(), policy, changes);
+        let plan =
+            plan(&overlay(&self.0, "prod"), &super::kinds(), &Options::default(), policy, changes, &HashSet::new());
         let plan = plan.map_err(|refusal| refusal.to_string())?;
         for (path, change) in &plan.files {
             let path = format!("prod/{path}");
@@ -87,7 +88,7 @@ impl Prod {
         let changes = [Change::Put(live.clone())];
         let folder = overlay(&self.0, "prod");
         // Plan first: after the write, there is no change left to report.
-        let planned = plan_in_full(&folder, &super::kinds(), &Options::default(), policy, &changes, &HashSet::new());
+        let planned = plan(&folder, &super::kinds(), &Options::default(), policy, &changes, &HashSet::new());
         self.put(&live);
         let overrides = planned.unwrap().overrides;
         overrides.iter().map(|field| field.to_string().split_once(": ").unwrap().1.to_owned()).collect()
