@@ -34,10 +34,9 @@ mod verify;
 mod walk;
 
 pub use change::Change;
+pub(crate) use document::new_document;
 pub use document::{Edited, edit, new_file, remove_document, set_namespace};
-pub(crate) use document::{edit_as, new_document};
 pub use item_name::{ITEM_KEYS, item_names};
 pub(crate) use matching::matching;
 pub use refused::{Reason, Refused};
-pub(crate) use resources::list_resource;
 pub use resources::{add_resource, remove_resource};

@@ -25,17 +25,13 @@ pub struct Edited {
     pub value: Value,
 }
 
-/// Changes document `number` of `file` so that `reader` reads `wanted`. It changes as few bytes as possible.
+/// Changes document `number` of `file` so that `reader` reads `wanted`. It changes as few bytes as possible. If the
+/// document `is_literal`, a text that looks as if it had a variable is changed like any other.
 ///
 /// # Errors
 /// If the document cannot be edited at all: it is encrypted, unreadable or has an unknown layout, or the result failed
 /// verification.
-pub fn edit(file: &File<'_>, number: usize, wanted: &Value, reader: Reader) -> Result<Edited, Refused> {
-    edit_as(file, number, wanted, reader, false)
-}
-
-/// The same. If the document `is_literal`, a text that looks as if it had a variable is changed like any other.
-pub(crate) fn edit_as(
+pub fn edit(
     file: &File<'_>,
     number: usize,
     wanted: &Value,
@@ -109,7 +105,7 @@ pub fn set_namespace(file: &File<'_>, number: usize, namespace: &str, reader: Re
         _ => return Err(whole(Reason::Layout)),
     };
 
-    let edited = edit(file, number, &wanted, reader)?;
+    let edited = edit(file, number, &wanted, reader, false)?;
     match edited.refused.first() {
         Some(refused) => Err(refused.clone()),
         None => Ok(edited),

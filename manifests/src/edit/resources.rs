@@ -12,11 +12,19 @@ use crate::yaml::{File, Reader, Sequence, Style, parse};
 use serde_json::Value;
 
 /// Returns the kustomization with `entry` after the last entry of `resources`, in the same style. Entries that are
-/// commented out stay.
+/// commented out stay. A kustomization without `resources` gets that key.
 ///
 /// # Errors
 /// If `resources` is not a list, already contains the entry, or cannot be edited without changing the text around it.
 pub fn add_resource(file: &File<'_>, entry: &str) -> Result<String, Refused> {
+    if let Ok(mut wanted) = document(file, 1)?.to_value(Reader::Kustomize)
+        && wanted.is_object()
+        && wanted["resources"].is_null()
+    {
+        wanted["resources"] = vec![entry].into();
+        return rewritten(file, &wanted);
+    }
+
     let list = resources(file)?;
     if list.items.iter().any(|item| item.node.as_str() == Some(entry)) {
         return Err(whole(Reason::EntryExists(entry.to_owned())));
@@ -40,17 +48,6 @@ pub fn add_resource(file: &File<'_>, entry: &str) -> Result<String, Refused> {
         format!("{}{eol}{indent}-{blanks}{written}{}", &text[..line], &text[line..])
     };
     checked(file, edited, |entries| entries.push(Value::from(entry)))
-}
-
-/// As [`add_resource`], but a kustomization without `resources` gets that key.
-pub(crate) fn list_resource(file: &File<'_>, entry: &str) -> Result<String, Refused> {
-    match document(file, 1)?.to_value(Reader::Kustomize) {
-        Ok(mut wanted) if wanted.is_object() && wanted["resources"].is_null() => {
-            wanted["resources"] = vec![entry].into();
-            rewritten(file, &wanted)
-        }
-        _ => add_resource(file, entry),
-    }
 }
 
 /// Returns the kustomization without the line of `entry` and its comments. Without the last entry, the list becomes
@@ -79,7 +76,7 @@ fn edit_entries(file: &File<'_>, change: impl FnOnce(&mut Vec<Value>)) -> Result
 }
 
 fn rewritten(file: &File<'_>, wanted: &Value) -> Result<String, Refused> {
-    let edited = edit(file, 1, wanted, Reader::Kustomize)?;
+    let edited = edit(file, 1, wanted, Reader::Kustomize, false)?;
     match edited.refused.first() {
         Some(refused) => Err(refused.clone()),
         None => Ok(edited.text),

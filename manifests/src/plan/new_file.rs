@@ -152,7 +152,7 @@ fn register(
 
     let bytes = draft.current(inputs.folder, &record.path).unwrap_or_default();
     let file = yaml::parse(&bytes).map_err(|error| refused(error.to_string()))?;
-    let text = edit::list_resource(&file, entry).map_err(|reason| refused(format!("{}: {reason}", record.path)))?;
+    let text = edit::add_resource(&file, entry).map_err(|reason| refused(format!("{}: {reason}", record.path)))?;
     draft.files.insert(record.path.clone(), Some(text.into_bytes().into()));
     Ok(())
 }

@@ -184,7 +184,7 @@ fn edit(
     is_literal: bool,
     refused: &impl Fn(edit::Refused) -> Refusal,
 ) -> Result<Edited, Refusal> {
-    let edited = edit::edit_as(file, number, wanted, reader, is_literal).map_err(refused)?;
+    let edited = edit::edit(file, number, wanted, reader, is_literal).map_err(refused)?;
     match edited.refused.iter().find(|kept| kept.reason != edit::Reason::SubstitutedValue) {
         Some(reason) => Err(refused(reason.clone())),
         None => Ok(edited),

@@ -11,9 +11,9 @@ fn edited_as(reader: Reader, text: &str, change: impl FnOnce(&mut Value)) -> Edi
     let file = parse(text.as_bytes()).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let mut wanted = file.documents[0].to_value(reader).unwrap();
     change(&mut wanted);
-    let edited = edit(&file, 1, &wanted, reader).unwrap_or_else(|refused| panic!("{refused}\n{text}"));
+    let edited = edit(&file, 1, &wanted, reader, false).unwrap_or_else(|refused| panic!("{refused}\n{text}"));
     let again = parse(edited.text.as_bytes()).unwrap();
-    let again = edit(&again, 1, &wanted, reader).unwrap();
+    let again = edit(&again, 1, &wanted, reader, false).unwrap();
     assert_eq!(again.changes, [], "the second time changes nothing");
     edited
 }
@@ -331,7 +331,7 @@ fn f32_anchors_aliases_merge_keys_and_tags_only_prevent_edits_that_affect_them()
 fn f32_encrypted_documents_can_be_removed_but_not_edited() {
     let text = "a: ENC[AES256_GCM,data:x]\nsops:\n  mac: ENC[y]\n  version: 3.9.0\n---\nb: 1\n";
     let file = parse(text.as_bytes()).unwrap();
-    assert_eq!(edit(&file, 1, &json!({"a": 1}), Reader::Kubernetes).unwrap_err().reason, Reason::Encrypted);
+    assert_eq!(edit(&file, 1, &json!({"a": 1}), Reader::Kubernetes, false).unwrap_err().reason, Reason::Encrypted);
     assert_eq!(remove_document(&file, 1).unwrap().unwrap(), "---\nb: 1\n");
 }
 
@@ -340,7 +340,7 @@ fn f32_an_unknown_layout_is_refused() {
     let layouts = ["? a\n: 1\n", "a: [b: 1]\n", "a: >\n  x\n     \nb: 1\n"];
     for text in layouts {
         let file = parse(text.as_bytes()).unwrap();
-        let result = edit(&file, 1, &json!({"a": 7}), Reader::Kubernetes);
+        let result = edit(&file, 1, &json!({"a": 7}), Reader::Kubernetes, false);
         assert!(
             result.as_ref().map_or(true, |edited| edited.text == text && !edited.refused.is_empty()),
             "{text}: {result:?}"

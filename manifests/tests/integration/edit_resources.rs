@@ -37,9 +37,14 @@ fn f34_only_the_line_of_an_entry_is_removed() {
 }
 
 #[test]
+fn f35_a_kustomization_without_a_list_gets_one() {
+    assert_eq!(add("namespace: x\n", "a").unwrap(), "namespace: x\nresources:\n- a\n");
+    assert_eq!(add("resources:\n", "a").unwrap(), "resources:\n- a\n");
+}
+
+#[test]
 fn f34_a_missing_list_or_a_missing_or_duplicate_entry_is_refused() {
-    assert_eq!(add("namespace: x\n", "a"), Err(Reason::NoResources));
-    assert_eq!(add("resources:\n", "a"), Err(Reason::NoResources));
+    assert_eq!(remove("namespace: x\n", "a"), Err(Reason::NoResources));
     assert_eq!(add("resources: &x [a]\n", "b"), Err(Reason::NoResources));
     assert_eq!(add("resources: [a]\n", "a"), Err(Reason::EntryExists("a".to_owned())));
     assert_eq!(remove("resources: [a, b]\n", "c"), Err(Reason::EntryCount("c".to_owned(), 0)));

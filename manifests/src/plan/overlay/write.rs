@@ -85,7 +85,7 @@ fn document(text: &str, part: &Part) -> Result<Option<String>, Refusal> {
         if part.is_removed {
             return edit::remove_document(&file, number);
         }
-        let edited = edit::edit(&file, number, &part.value, Reader::Kustomize)?;
+        let edited = edit::edit(&file, number, &part.value, Reader::Kustomize, false)?;
         match edited.refused.into_iter().next() {
             Some(refused) => Err(refused),
             None => Ok(Some(edited.text)),

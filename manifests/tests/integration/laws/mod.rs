@@ -124,7 +124,7 @@ pub fn fuzz_edit(bytes: &[u8]) {
 
 /// Makes the edit, checks all properties, and returns the result.
 pub fn check_edit(file: &File<'_>, number: usize, wanted: &Value, reader: Reader) -> Result<Edited, Refused> {
-    let edited = edit(file, number, wanted, reader)?;
+    let edited = edit(file, number, wanted, reader, false)?;
     let show = || format!("{reader:?}\n--- from\n{}\n--- wanted\n{wanted}\n--- to\n{}\n", file.text, edited.text);
     let result = parse(edited.text.as_bytes()).unwrap_or_else(|error| panic!("{error}: {}", show()));
     let says = result.documents[number - 1].to_value(reader).unwrap_or_else(|error| panic!("{error}: {}", show()));
@@ -156,7 +156,7 @@ pub fn check_edit(file: &File<'_>, number: usize, wanted: &Value, reader: Reader
     if edited.refused.iter().any(|refused| refused.reason == Reason::Layout) {
         return Ok(edited);
     }
-    let again = edit(&result, number, wanted, reader).unwrap_or_else(|refused| panic!("{refused}: {}", show()));
+    let again = edit(&result, number, wanted, reader, false).unwrap_or_else(|refused| panic!("{refused}: {}", show()));
     assert_eq!(again.changes, [], "the second time changes nothing: {}", show());
     Ok(edited)
 }

@@ -130,7 +130,8 @@ fn with_keys(text: &str, namespaces: &[(&Document, &Value)]) -> Result<String> {
         }
     }
 
-    let edited = edit(&file, document.number, &wanted, Reader::Kubernetes).map_err(|refused| anyhow!("{refused}"))?;
+    let edited =
+        edit(&file, document.number, &wanted, Reader::Kubernetes, false).map_err(|refused| anyhow!("{refused}"))?;
     if let Some(refused) = edited.refused.first() {
         bail!("{refused}");
     }
