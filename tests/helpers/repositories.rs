@@ -21,7 +21,7 @@ use nsclass_testkit::{
 };
 use nsclass_writeback::{
     author::Audit,
-    branch::{Settings, Worker, Workers, seal::Sealer},
+    branch::{BranchRemote, Settings, Worker, Workers, seal::Sealer},
     change::{Change, Message, ObjectKey, Prune, Remote, RepositoryKey, Resync, Streamed, Target, TargetKey, What},
     git::{Budget, SigningKey},
     metrics::WritebackMetrics,
@@ -119,7 +119,7 @@ impl Stage {
         let path = directory.as_ref().map(|dir| dir.path().to_owned()).or(wanted.directory).context("a directory")?;
         let recorder = Arc::new(Recorder { live: live.clone(), ..Recorder::default() });
         let kinds = Arc::new(KindTable::builtin().ready(true));
-        let workers = Workers::new(Settings {
+        let settings = Settings {
             program: wanted.git,
             kustomize: Arc::new(Kustomize::new(wanted.kustomize, &path)),
             directory: path,
@@ -138,7 +138,8 @@ impl Stage {
             kinds: Arc::new(move || kinds.clone()),
             reports: recorder.clone(),
             metrics: WritebackMetrics::new(&prometheus::Registry::new())?,
-        });
+        };
+        let workers = Workers::new(settings, None);
         let shutdown = CancellationToken::new();
         let running = tokio::spawn(workers.clone().run(shutdown.clone()));
         let key = RepositoryKey {
@@ -146,7 +147,8 @@ impl Stage {
             branch: wanted.branch.into(),
         };
         let remote = Remote { window: wanted.window, creates_branches: wanted.creates_branches, ..remote };
-        let worker = workers.signing_repository(&key, remote, wanted.signing_key);
+        let remote = BranchRemote { remote, base: None, push_options: Vec::new(), signing_key: wanted.signing_key };
+        let worker = workers.worker(&key, remote);
         *lock(&recorder.worker) = Some(worker.clone());
         let target = Target {
             key: target(),
@@ -177,7 +179,7 @@ impl Stage {
             branch: "main".into(),
         };
         let remote = Remote { window: Duration::from_millis(100), ..remote };
-        self.workers.repository(&key, remote);
+        self.workers.worker(&key, BranchRemote { remote, base: None, push_options: Vec::new(), signing_key: None });
     }
 
     /// Changes a live `ConfigMap`, and sends the worker a watch event.

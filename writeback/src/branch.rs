@@ -23,11 +23,10 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-pub use self::worker::Settings;
-use self::worker::{Assigned, BranchRemote, Cluster, Input, Watched, Worker as Task};
+use self::worker::{Assigned, Cluster, Input, Watched, Worker as Task};
+pub use self::worker::{BranchRemote, Settings};
 use crate::{
-    change::{Basis, Message, Remote, RepositoryKey, Streamed, TargetKey},
-    git::SigningKey,
+    change::{Basis, Message, RepositoryKey, Streamed, TargetKey},
     merge::store::Store,
 };
 
@@ -96,13 +95,8 @@ impl Worker {
 }
 
 impl Workers {
-    /// Creates the manager, without any workers.
-    pub fn new(settings: Settings) -> Self {
-        Self::in_cluster(settings, None)
-    }
-
-    /// As [`Self::new`], with a store for agreed states and a client.
-    pub(crate) fn in_cluster(settings: Settings, cluster: Option<(Arc<Store>, ScopedClient)>) -> Self {
+    /// Creates the manager, without any workers. Without a `cluster`, agreed states are only kept in memory.
+    pub fn new(settings: Settings, cluster: Option<(Arc<Store>, ScopedClient)>) -> Self {
         let (store, client) = cluster.unzip();
         let (tasks, starting) = mpsc::unbounded_channel();
         let settings = Arc::new(settings);
@@ -119,18 +113,8 @@ impl Workers {
         }))
     }
 
-    /// Returns the worker of a repository, and starts it if necessary. It uses `remote` from now on.
-    pub fn repository(&self, key: &RepositoryKey, remote: Remote) -> Worker {
-        self.signing_repository(key, remote, None)
-    }
-
-    /// As [`Self::repository`]. With a `signing_key`, the worker signs its commits.
-    pub fn signing_repository(&self, key: &RepositoryKey, remote: Remote, signing_key: Option<SigningKey>) -> Worker {
-        self.branch(key, BranchRemote { remote, base: None, push_options: Vec::new(), signing_key })
-    }
-
-    /// As [`Self::repository`], with a base branch and push options.
-    pub(crate) fn branch(&self, key: &RepositoryKey, remote: BranchRemote) -> Worker {
+    /// Returns the worker of a branch, and starts it if necessary. It uses `remote` from now on.
+    pub fn worker(&self, key: &RepositoryKey, remote: BranchRemote) -> Worker {
         let mut open = lock(&self.0.open);
         if let Some(known) = open.get(key).filter(|known| !known.messages.is_closed()) {
             known.remote.send_replace(Arc::new(remote));

@@ -41,7 +41,7 @@ use crate::{
     report::{RepositoryReport, verdict},
     spec::failure::Failure,
 };
-pub(crate) use base::BranchRemote;
+pub use base::BranchRemote;
 use intake::Waiting;
 pub(crate) use intake::{Assigned, Input};
 pub use settings::Settings;

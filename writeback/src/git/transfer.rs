@@ -24,7 +24,7 @@ const DEPTH: &str = "--depth=64";
 pub struct Tips {
     /// The tip of the requested branch, if it exists.
     pub branch: Option<String>,
-    /// The tip of the default branch, or `None` if the repository is empty.
+    /// The tip of the default branch or of the base branch, if it exists.
     pub head: Option<String>,
 }
 
@@ -38,16 +38,11 @@ pub enum Pushed {
 }
 
 impl Repository {
-    /// Reads the tips from the server, in one round trip.
+    /// Reads the tips from the server, in one round trip. `head` is `HEAD`, or the reference of a base branch.
     ///
     /// # Errors
     /// If the server cannot be read.
-    pub async fn tips(&self, remote: &Remote, branch: &str) -> Result<Tips, GitError> {
-        self.tips_with(remote, branch, "HEAD").await
-    }
-
-    /// As [`Self::tips`], with the reference `head` in place of the default branch.
-    pub(crate) async fn tips_with(&self, remote: &Remote, branch: &str, head: &str) -> Result<Tips, GitError> {
+    pub async fn tips(&self, remote: &Remote, branch: &str, head: &str) -> Result<Tips, GitError> {
         let name = format!("refs/heads/{branch}");
         let args = ["ls-remote", "--quiet", "--", remote.url.as_str(), &name, head].map(OsString::from);
         let ended = self.run(Some(remote), args.into(), Vec::new(), self.budget.transfer).await?;
@@ -135,16 +130,11 @@ impl Repository {
     /// Pushes `new`, which descends from `old`, to the branch. The server accepts it only if the branch is still at
     /// `old`, or does not exist if `old` is `None`. `--force-with-lease` adds this condition; because `new` is a
     /// descendant, nothing is forced. A plain push would restore commits that somebody has removed from the branch
-    /// since the last fetch.
+    /// since the last fetch. The server gets `options` as push options.
     ///
     /// # Errors
     /// If the server refuses the push, or if it is unknown whether it accepted the commits.
-    pub async fn push(&self, remote: &Remote, branch: &str, old: Option<&str>, new: &str) -> Result<Pushed, GitError> {
-        self.push_with(remote, branch, old, new, &[]).await
-    }
-
-    /// As [`Self::push`], with push options for the server.
-    pub(crate) async fn push_with(
+    pub async fn push(
         &self,
         remote: &Remote,
         branch: &str,

@@ -67,7 +67,7 @@ pub(crate) enum StoreError {
 }
 
 /// The agreed states of one instance.
-pub(crate) struct Store {
+pub struct Store {
     revisions: Api<ControllerRevision>,
     secrets: Api<Secret>,
     instance: String,

@@ -107,7 +107,7 @@ impl Assignments {
         match self.open.get(&key) {
             Some((before, worker)) if *before == remote => worker.clone(),
             _ => {
-                let worker = self.workers.branch(&key, remote.clone());
+                let worker = self.workers.worker(&key, remote.clone());
                 self.open.insert(key, (remote, worker.clone()));
                 worker
             }

@@ -67,10 +67,8 @@ pub async fn set_up(
     let store =
         Arc::new(Store::new(process.client.clone(), &operator_config.operator_namespace, &operator_config.instance));
     let client = ScopedClient::new(process.client.clone(), process.scope.handle().clone());
-    let workers = Workers::in_cluster(
-        settings(&process, &config, audit, reports.clone(), folder_kinds, metrics),
-        Some((store, client)),
-    );
+    let workers =
+        Workers::new(settings(&process, &config, audit, reports.clone(), folder_kinds, metrics), Some((store, client)));
     Ok(Arc::new(WriteBack::new(process, reports, workers)?))
 }
 

@@ -88,12 +88,12 @@ async fn f57_a_push_overwrites_no_commit_that_came_after_the_fetch_and_restores_
     person.push("Correct the note")?;
     let tip = origin.tip()?;
 
-    ensure!(repository.push(&remote, "main", Some(&fetched), &fetched).await? == Pushed::Moved);
+    ensure!(repository.push(&remote, "main", Some(&fetched), &fetched, &[]).await? == Pushed::Moved);
     ensure!(origin.tip()? == tip);
 
     // Only the lease refuses this push, because it is a fast-forward.
     person.rewrite(&first)?;
-    ensure!(repository.push(&remote, "main", Some(&fetched), &fetched).await? == Pushed::Moved);
+    ensure!(repository.push(&remote, "main", Some(&fetched), &fetched, &[]).await? == Pushed::Moved);
     ensure!(origin.tip()? == first);
     Ok(())
 }

@@ -17,12 +17,14 @@ const MAX_ROUNDS: usize = 8;
 
 /// A repository, and how one of its branches is written.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct BranchRemote {
+pub struct BranchRemote {
+    /// The repository.
     pub remote: Remote,
     /// The branch that it starts from and follows.
     pub base: Option<Arc<str>>,
     /// The options for pushes of live changes.
     pub push_options: Vec<String>,
+    /// The key that signs its commits.
     pub signing_key: Option<SigningKey>,
 }
 
@@ -54,7 +56,7 @@ impl Worker {
     async fn try_follow(&self, base: &str) -> Result<Option<Tip>, GitError> {
         let copy = self.copy()?;
         let branch_name = &*self.key.branch;
-        let Tips { branch, head } = copy.tips_with(&self.remote, branch_name, &format!("refs/heads/{base}")).await?;
+        let Tips { branch, head } = copy.tips(&self.remote, branch_name, &format!("refs/heads/{base}")).await?;
         let Some(base_tip) = head else { return Ok(Some(Tip::Missing(None))) };
 
         // This is also false if the copy lacks one of the commits.
@@ -80,7 +82,7 @@ impl Worker {
 
         let Some(_permit) = self.settings.leadership.begin() else { return Ok(Some(Tip::At(branch_tip))) };
         // Without push options, which would open a merge request that proposes nothing.
-        let pushed = copy.push(&self.remote, branch_name, Some(&branch_tip), &new_tip).await?;
+        let pushed = copy.push(&self.remote, branch_name, Some(&branch_tip), &new_tip, &[]).await?;
         if pushed == Pushed::Moved {
             return Ok(None);
         }

@@ -202,7 +202,7 @@ impl Worker {
         let Some(new_tip) = commit_names.last() else { return Ok(Some(commit_names)) };
 
         let old_tip = if let Tip::At(commit) = &self.tip { Some(commit.as_str()) } else { None };
-        match repository.push_with(&self.remote, &self.key.branch, old_tip, new_tip, &self.remote.push_options).await? {
+        match repository.push(&self.remote, &self.key.branch, old_tip, new_tip, &self.remote.push_options).await? {
             Pushed::Moved => Ok(None),
             Pushed::Accepted => {
                 // The push has succeeded. If the next step fails, the next fetch corrects it.

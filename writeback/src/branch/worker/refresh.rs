@@ -51,7 +51,7 @@ impl Worker {
         if let Some(base) = &self.remote.base {
             return self.follow(base).await;
         }
-        let tips = self.copy()?.tips(&self.remote, &self.key.branch).await?;
+        let tips = self.copy()?.tips(&self.remote, &self.key.branch, "HEAD").await?;
         Ok(match tips.branch {
             Some(commit) => Tip::At(commit),
             None => Tip::Missing(tips.head),
