@@ -26,8 +26,8 @@ pub(super) fn is_reserved(present: &Present, object: &Value) -> bool {
     Host::of(&identity).is_some() || exceptions.covers(&identity.group_kind(), &identity.name)
 }
 
-/// Whether a class managed the object of a document when this record was made. Only releases up to 0.12 stored records
-/// of such objects.
+/// Whether a class managed the object of a document when this record was made. We make no records of such
+/// objects, but a stored state can have one, with the mark of the class among its fields. Nothing migrates it.
 pub(super) fn was_managed(key: &Key, record: &Record, document: &Value) -> bool {
     let path = ["metadata", "annotations", OBJECT_ANNOTATION].iter().fold(ROOT, |path, name| key.text(path, name));
     record.field(path).is_some_and(|mark| mark.live == key.value(path, Some(&identity(document).to_string().into())))

@@ -82,7 +82,8 @@ impl Record {
         self.fields.binary_search_by_key(&path, |field| field.path).ok().map(|at| self.fields[at])
     }
 
-    /// Whether the object was seen in the namespace with this UID. A record of an earlier release does not say.
+    /// Whether the object was seen in the namespace with this UID. A record with the namespace 0 does not say,
+    /// and so matches every UID.
     pub(super) fn is_in(&self, key: &Key, uid: &str) -> bool {
         [0, key.text(ROOT, uid)].contains(&self.namespace)
     }

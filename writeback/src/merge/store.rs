@@ -172,7 +172,8 @@ impl Store {
             stored.inherited = revisions.iter().map(ResourceExt::name_any).collect();
         }
 
-        // Earlier releases set no such label.
+        // A stored state can have hidden places without their label. The next save adds it, so that a new target with
+        // this name finds them.
         let lacks_label = stored.records.values().any(hides)
             && !revisions.iter().any(|revision| revision.labels().contains_key(HIDDEN_LABEL));
         stored.is_uncertain |= lacks_label || !stored.inherited.is_empty();

@@ -198,7 +198,7 @@ fn f79_an_object_that_an_earlier_release_saw_with_marks_keeps_its_document_when_
     let key = Key::new(b"key");
     let path = ["metadata", "annotations", OBJECT_ANNOTATION].iter().fold(ROOT, |path, name| key.text(path, name));
     let hash = key.value(path, Some(&json!("/ConfigMap/pay/settings")));
-    // Release 0.12 recorded the mark like any other annotation.
+    // The stored record has the mark of the class, like any other annotation.
     world.agreed.update(&id(&settings("info")), |record| {
         let mut fields = record.fields.to_vec();
         fields.push(Field { path, live: hash, git: hash, shape: 0, is_equal: true });
