@@ -4,18 +4,17 @@
 use std::{
     env,
     ffi::OsStr,
-    fs::{self, DirBuilder, File},
+    fs::{self, File, Permissions},
     io,
-    os::unix::fs::DirBuilderExt,
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     process::{self, Command, ExitStatus, Stdio},
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::Arc,
     thread,
     time::{Duration, Instant},
 };
+
+use tempfile::TempDir;
 
 use super::{Objects, inspect::inspect, render};
 use crate::{kustomization::FILE_NAMES, path::FolderPath};
@@ -53,10 +52,10 @@ impl Kustomize {
         directory: &FolderPath,
     ) -> Result<Objects, String> {
         let program = self.find().ok_or("the program kustomize is not installed; install it, so that overlays work")?;
-        let scratch = Scratch::new(&self.scratch).map_err(|error| format!("no scratch directory: {error}"))?;
+        let scratch = scratch_directory(&self.scratch).map_err(|error| format!("no scratch directory: {error}"))?;
 
         // The copy has no links. If no path can leave it, a kustomization may name any file in it, as with Flux.
-        let stays_inside = copy(files, &scratch.0.join(COPY))?;
+        let stays_inside = copy(files, &scratch.path().join(COPY))?;
         let restrictor = if stays_inside { "LoadRestrictionsNone" } else { "LoadRestrictionsRootOnly" };
 
         // The annotations tell from which file each object comes. A kustomization above the overlay adds them, so that
@@ -68,15 +67,15 @@ impl Kustomize {
         });
 
         let attempt = || -> io::Result<(Option<ExitStatus>, String)> {
-            fs::write(scratch.0.join(FILE_NAMES[0]), wrapper.to_string())?;
-            let status = run(&program, &scratch.0, restrictor)?;
+            fs::write(scratch.path().join(FILE_NAMES[0]), wrapper.to_string())?;
+            let status = run(&program, scratch.path(), restrictor)?;
             let name = if status.is_some_and(|status| status.success()) { "output" } else { "error" };
-            Ok((status, fs::read_to_string(scratch.0.join(name))?))
+            Ok((status, fs::read_to_string(scratch.path().join(name))?))
         };
         match attempt().map_err(|error| format!("kustomize cannot be run: {error}"))? {
             (None, _) => Err(format!("kustomize was stopped after {} s", DEADLINE.as_secs())),
             (Some(status), printed) if status.success() => render::objects(&printed, COPY),
-            (Some(status), printed) => Err(explain(status, &printed, &scratch.0)),
+            (Some(status), printed) => Err(explain(status, &printed, scratch.path())),
         }
     }
 
@@ -187,29 +186,10 @@ fn explain(status: ExitStatus, printed: &str, scratch: &Path) -> String {
     format!("kustomize refuses {inner}")
 }
 
-/// A directory that is removed when this value is dropped.
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new(parent: &Path) -> io::Result<Self> {
-        static NUMBER: AtomicU64 = AtomicU64::new(0);
-        fs::create_dir_all(parent)?;
-        loop {
-            let number = NUMBER.fetch_add(1, Ordering::Relaxed);
-            let path = parent.join(format!("nsclass-kustomize-{}-{number}", process::id()));
-            match DirBuilder::new().mode(0o700).create(&path) {
-                // A process that was killed left it behind.
-                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-                // kustomize prints paths without symlinks.
-                created => return created.and_then(|()| path.canonicalize()).map(Self),
-            }
-        }
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // If this fails, only disk space is lost.
-        let _ = fs::remove_dir_all(&self.0);
-    }
+/// Creates a directory in `parent` that only this user can read, and that is removed when it is dropped.
+fn scratch_directory(parent: &Path) -> io::Result<TempDir> {
+    fs::create_dir_all(parent)?;
+    // kustomize prints paths without symlinks.
+    let parent = parent.canonicalize()?;
+    tempfile::Builder::new().prefix("nsclass-kustomize-").permissions(Permissions::from_mode(0o700)).tempdir_in(parent)
 }

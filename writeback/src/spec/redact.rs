@@ -1,5 +1,7 @@
 //! Removes secrets from the output of other programs before it is shown (folders.md F55).
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 /// The maximum length of the result in bytes.
 const MAX_LENGTH: usize = 400;
 /// Replaces each secret.
@@ -63,28 +65,15 @@ fn shorten(mut line: String) -> String {
     if line.len() <= MAX_LENGTH {
         return line;
     }
-    let mut end = MAX_LENGTH - '…'.len_utf8();
-    while !line.is_char_boundary(end) {
-        end -= 1;
-    }
-    line.truncate(end);
+    line.truncate(line.floor_char_boundary(MAX_LENGTH - '…'.len_utf8()));
     line.push('…');
     line
 }
 
 /// Percent-encodes a text for the user information of a URL: everything except letters, digits and `-._~`.
 pub fn percent_encoded(text: &str) -> String {
-    use std::fmt::Write as _;
-    let mut out = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            out.push(char::from(byte));
-        } else {
-            // invariant: writing to a String cannot fail.
-            let _ = write!(out, "%{byte:02X}");
-        }
-    }
-    out
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ENCODED).to_string()
 }
 
 #[cfg(test)]

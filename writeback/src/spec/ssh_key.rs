@@ -1,5 +1,11 @@
 //! Detects whether an SSH private key needs a passphrase.
 
+use base64::{
+    Engine as _,
+    alphabet::STANDARD,
+    engine::general_purpose::{GeneralPurpose, NO_PAD},
+};
+
 /// The result of [`kind`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
@@ -35,7 +41,7 @@ pub fn kind(text: &str) -> Kind {
         return if is_encrypted { Kind::Encrypted } else { Kind::Plain };
     }
 
-    let bytes = from_base64(&body, MAGIC.len() + 8);
+    let bytes = header(&body).unwrap_or_default();
     match bytes.strip_prefix(MAGIC).and_then(|rest| rest.get(..8)) {
         Some([0, 0, 0, 4, b'n', b'o', b'n', b'e']) => Kind::Plain,
         Some(_) => Kind::Encrypted,
@@ -43,31 +49,13 @@ pub fn kind(text: &str) -> Kind {
     }
 }
 
-/// Decodes the first `limit` bytes of a base64 text. Stops early at the end or at an invalid character.
-fn from_base64(text: &str, limit: usize) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(limit + 3);
-    let mut bits = 0_u32;
-    let mut count = 0_u32;
-    for c in text.bytes() {
-        let value = match c {
-            b'A'..=b'Z' => c - b'A',
-            b'a'..=b'z' => c - b'a' + 26,
-            b'0'..=b'9' => c - b'0' + 52,
-            b'+' => 62,
-            b'/' => 63,
-            _ => break,
-        };
-        bits = (bits << 6 | u32::from(value)) & 0xff_ffff;
-        count += 6;
-        if count >= 8 {
-            count -= 8;
-            bytes.push(u8::try_from(bits >> count & 0xff).unwrap_or_default());
-        }
-        if bytes.len() >= limit {
-            break;
-        }
-    }
-    bytes
+/// Decodes the first bytes of a key in the OpenSSH format, as far as the cipher name `none` would reach. ssh judges
+/// the rest.
+fn header(body: &str) -> Option<Vec<u8>> {
+    // The header ends in the middle of the base64 text, so it has no padding, and its last character has spare bits.
+    const BASE64: GeneralPurpose = GeneralPurpose::new(&STANDARD, NO_PAD.with_decode_allow_trailing_bits(true));
+    let characters = base64::encoded_len(MAGIC.len() + 8, false)?;
+    BASE64.decode(body.get(..characters)?).ok()
 }
 
 #[cfg(test)]

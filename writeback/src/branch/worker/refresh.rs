@@ -9,6 +9,8 @@ use nsclass_manifests::{
     scan::{Tree, scan},
     source::MapSource,
 };
+use nsclass_shared::reconcile::namespace::short_hash;
+use serde_json::json;
 
 use super::{Tip, Worker};
 use crate::{
@@ -33,7 +35,7 @@ impl Worker {
     /// Opens the local copy.
     async fn open(&mut self) -> Result<(), GitError> {
         if self.repository.is_none() {
-            let name = format!("{:x}", name_hash(&format!("{} {}", self.key, self.remote.url.as_str())));
+            let name = short_hash(&json!([self.key.to_string(), self.remote.url.as_str()]));
             let settings = &self.settings;
             let repository = Repository::open(settings.program.clone(), &settings.directory, &name, settings.budget)?;
             self.repository = Some(repository);
@@ -265,9 +267,4 @@ fn judged(
         kinds: Arc::new(kinds),
         options: Arc::new(options),
     }
-}
-
-/// A hash for the directory name of a repository, which is the same in every process (FNV-1a, 64 bits).
-fn name_hash(text: &str) -> u64 {
-    text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }
