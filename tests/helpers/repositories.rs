@@ -21,8 +21,8 @@ use nsclass_testkit::{
 };
 use nsclass_writeback::{
     author::Audit,
-    branch::{BranchRemote, Settings, Worker, Workers, seal::Sealer},
-    change::{Change, Message, ObjectKey, Prune, Remote, RepositoryKey, Resync, Streamed, Target, TargetKey, What},
+    branch::{Assigned, BranchRemote, Message, Settings, Worker, Workers, seal::Sealer},
+    change::{Change, ObjectKey, Prune, Remote, RepositoryKey, Resync, Streamed, Target, TargetKey, What},
     git::{Budget, SigningKey},
     metrics::WritebackMetrics,
     report::{Leadership, Notice, Reports, RepositoryReport, TargetReport},
@@ -112,6 +112,11 @@ impl Leadership for Leads {
     }
 }
 
+/// The message for a target with the default options of a `GitTarget`. Its agreed state is only kept in memory.
+fn with_default_options(target: Target) -> Message {
+    Message::Target(Assigned { spec: Arc::new(target), options: Arc::default() })
+}
+
 impl Stage {
     /// Starts a worker for `remote` with one target and the live objects.
     pub(crate) async fn start(remote: Remote, live: &Arc<Live>, wanted: Wanted) -> Result<Self> {
@@ -160,7 +165,7 @@ impl Stage {
             fixed: None,
             rules: Vec::new(),
         };
-        worker.send(Message::Target(Arc::new(target.clone()))).await?;
+        worker.send(with_default_options(target.clone())).await?;
         let stage =
             Self { live: live.clone(), recorder, worker, target, workers, running, shutdown, _directory: directory };
         // A worker without a cluster keeps its agreed state in memory. So it learns the earlier one first.
@@ -223,7 +228,7 @@ impl Stage {
     /// Waits until the worker has handled all messages: it answers a new target only after the earlier ones.
     pub(crate) async fn taken(&self) -> Result<()> {
         let generation = self.target.generation + 1;
-        self.worker.send(Message::Target(Arc::new(Target { generation, ..self.target.clone() }))).await?;
+        self.worker.send(with_default_options(Target { generation, ..self.target.clone() })).await?;
         self.report("all messages are handled", |report| report.generation == generation).await?;
         Ok(())
     }
@@ -371,6 +376,7 @@ impl Live {
             refused: vec![],
             deleted: vec![],
             streamed: vec![streamed],
+            basis: None,
         })
     }
 

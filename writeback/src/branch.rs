@@ -23,12 +23,9 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use self::worker::{Assigned, Cluster, Input, Watched, Worker as Task};
-pub use self::worker::{BranchRemote, Settings};
-use crate::{
-    change::{Basis, Message, RepositoryKey, Streamed, TargetKey},
-    merge::store::Store,
-};
+pub use self::worker::{Assigned, BranchRemote, Message, Settings};
+use self::worker::{Cluster, Watched, Worker as Task};
+use crate::{change::RepositoryKey, merge::store::Store};
 
 /// The length of a worker's message queue. If it is full, senders wait.
 const QUEUE: usize = 1024;
@@ -51,7 +48,7 @@ struct Inner {
 
 struct OpenBranch {
     remote: watch::Sender<Arc<BranchRemote>>,
-    messages: mpsc::Sender<Input>,
+    messages: mpsc::Sender<Message>,
 }
 
 /// The worker has ended, because the process stops or its repository was closed.
@@ -61,7 +58,7 @@ pub struct Closed;
 
 /// A handle for sending messages to a worker.
 #[derive(Clone, Debug)]
-pub struct Worker(mpsc::Sender<Input>);
+pub struct Worker(mpsc::Sender<Message>);
 
 impl Worker {
     /// Sends a message. Waits if the queue is full.
@@ -69,23 +66,7 @@ impl Worker {
     /// # Errors
     /// If the worker has ended.
     pub async fn send(&self, message: Message) -> Result<(), Closed> {
-        self.0.send(Input::Message(message)).await.map_err(|_| Closed)
-    }
-
-    /// Sends a message of a watch.
-    pub(crate) async fn send_from(&self, message: Message, basis: &Arc<Basis>) -> Result<(), Closed> {
-        let Message::Resync(list) = message else { return self.send(message).await };
-        self.0.send(Input::Listed(list, basis.clone())).await.map_err(|_| Closed)
-    }
-
-    /// Says that a watch has failed, and so can be late with deletions.
-    pub(crate) async fn send_interruption(&self, target: TargetKey, kind: Streamed) -> Result<(), Closed> {
-        self.0.send(Input::Interrupted(target, kind)).await.map_err(|_| Closed)
-    }
-
-    /// Sends a new or changed `GitTarget`.
-    pub(crate) async fn assign(&self, target: Assigned) -> Result<(), Closed> {
-        self.0.send(Input::Assigned(target)).await.map_err(|_| Closed)
+        self.0.send(message).await.map_err(|_| Closed)
     }
 
     /// Whether both are handles of the same worker.

@@ -1,4 +1,4 @@
-//! The messages to a worker: targets, changes of live objects, and resyncs.
+//! What the messages to a worker contain: targets, changes of live objects, and resyncs.
 
 pub(crate) mod batch;
 pub mod window;
@@ -174,11 +174,13 @@ pub struct Resync {
     pub deleted: Vec<LiveId>,
     /// The kinds and namespaces for which `objects` is complete. Only their documents may be deleted.
     pub streamed: Vec<Streamed>,
+    /// Where and how they were listed, if that is known.
+    pub basis: Option<Arc<Basis>>,
 }
 
 /// Where and how the objects of a [`Resync`] were listed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Basis {
+pub struct Basis {
     pub(crate) namespace_uid: Option<String>,
     pub(crate) selection: Selection,
 }
@@ -199,22 +201,6 @@ pub struct Streamed {
     pub resource: Arc<str>,
     /// The namespace.
     pub namespace: Option<Arc<str>>,
-}
-
-/// A message to a worker. Messages from one sender arrive in order.
-#[derive(Clone, Debug)]
-pub enum Message {
-    /// A target was added or its spec changed. Its folder is validated again.
-    ///
-    /// A target that is sent in this way has the default options of a `GitTarget`. Its agreed state is kept in memory,
-    /// as long as its worker runs.
-    Target(Arc<Target>),
-    /// A target was deleted. Its pending changes are dropped, and the folder is kept (F60).
-    Forget(TargetKey),
-    /// An object changed.
-    Change(Change),
-    /// All objects of a target were listed.
-    Resync(Resync),
 }
 
 impl fmt::Display for ObjectKey {

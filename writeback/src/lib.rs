@@ -10,7 +10,7 @@
 //! | `reconcile` | starts the watches and workers that they need, and writes their statuses |
 //! | `watch` | turns the events of live objects into messages |
 //! | [`author`] | finds who made a change, from audit events |
-//! | [`change`] | the messages to a worker, and the batches that they become |
+//! | [`change`] | the changes that a worker receives, and the batches that they become |
 //! | `merge` | decides what is written, from the agreed state |
 //! | [`branch`] | one worker for each branch, which edits the files, commits and pushes |
 //! | [`git`] | runs the `git` program |

@@ -29,7 +29,7 @@ use self::{
     unused::UnusedTargets,
 };
 use crate::{
-    branch::{Worker, worker::Assigned},
+    branch::{Assigned, Worker},
     change::TargetKey,
     spec::{access::Question, world::May},
     watch::{Streams, trial},

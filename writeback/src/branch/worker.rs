@@ -43,7 +43,7 @@ use crate::{
 };
 pub use base::BranchRemote;
 use intake::Waiting;
-pub(crate) use intake::{Assigned, Input};
+pub use intake::{Assigned, Message};
 pub use settings::Settings;
 pub(crate) use settings::{Cluster, Watched};
 
@@ -80,7 +80,7 @@ pub(crate) struct Worker {
     pub(crate) settings: Arc<Settings>,
     remotes: watch::Receiver<Arc<BranchRemote>>,
     remote: Arc<BranchRemote>,
-    messages: mpsc::Receiver<Input>,
+    messages: mpsc::Receiver<Message>,
     cluster: Cluster,
     conflicts: ConflictCount,
     repository: Option<Repository>,
@@ -109,7 +109,7 @@ impl Worker {
         key: RepositoryKey,
         settings: Arc<Settings>,
         mut remotes: watch::Receiver<Arc<BranchRemote>>,
-        messages: mpsc::Receiver<Input>,
+        messages: mpsc::Receiver<Message>,
         cluster: Cluster,
     ) -> Self {
         let remote = remotes.borrow_and_update().clone();

@@ -55,8 +55,6 @@ pub(crate) struct Batch {
     pub(crate) target: TargetKey,
     pub(crate) author: Author,
     pub(crate) work: Work,
-    /// Where and how a resync was listed.
-    pub(crate) basis: Option<Arc<Basis>>,
     /// The approximate size in memory, in bytes.
     pub(crate) bytes: usize,
 }
@@ -76,17 +74,25 @@ impl Batch {
 
     pub(crate) fn of_changes(target: TargetKey, author: Author, changes: Vec<Step>) -> Self {
         let bytes = changes.iter().map(Step::bytes).sum();
-        Self { target, author, work: Work::Changes(changes), basis: None, bytes }
+        Self { target, author, work: Work::Changes(changes), bytes }
     }
 
     pub(crate) fn of_deletions(target: TargetKey, author: Author, steps: Vec<Step>) -> Self {
         let bytes = steps.iter().map(Step::bytes).sum();
-        Self { target, author, work: Work::Deletions(steps), basis: None, bytes }
+        Self { target, author, work: Work::Deletions(steps), bytes }
     }
 
-    pub(crate) fn of_resync(resync: Resync, basis: Option<Arc<Basis>>, author: Author) -> Self {
+    pub(crate) fn of_resync(resync: Resync, author: Author) -> Self {
         let bytes = resync.objects.iter().map(|(_, value)| weight(value)).sum();
-        Self { target: resync.target.clone(), author, work: Work::Resync(resync), basis, bytes }
+        Self { target: resync.target.clone(), author, work: Work::Resync(resync), bytes }
+    }
+
+    /// Where and how a resync was listed.
+    pub(crate) fn basis(&self) -> Option<&Arc<Basis>> {
+        match &self.work {
+            Work::Resync(resync) => resync.basis.as_ref(),
+            Work::Changes(_) | Work::Deletions(_) => None,
+        }
     }
 
     /// The objects that the batch names.

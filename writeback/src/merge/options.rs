@@ -19,7 +19,7 @@ pub(crate) struct Owner {
 
 /// The settings of a target.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Options {
+pub struct Options {
     /// Without an owner, the agreed state is only kept in memory.
     pub(crate) owner: Option<Owner>,
     pub(crate) conflicts: Conflicts,

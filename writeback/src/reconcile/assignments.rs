@@ -6,11 +6,8 @@ use tokio::task::JoinSet;
 
 use super::Done;
 use crate::{
-    branch::{
-        Worker, Workers,
-        worker::{Assigned, BranchRemote},
-    },
-    change::{Message, RepositoryKey, TargetKey},
+    branch::{Assigned, BranchRemote, Message, Worker, Workers},
+    change::{RepositoryKey, TargetKey},
 };
 
 /// Which worker has which targets.
@@ -123,11 +120,12 @@ impl Assignments {
             let wanted = entry.wanted.clone();
             entry.is_sending = true;
             tasks.spawn(async move {
-                // This fails if the worker has ended. The next reconcile starts a new one.
-                let _ = match wanted.clone() {
-                    Some(target) => worker.assign(target).await,
-                    None => worker.send(Message::Forget(key.clone())).await,
+                let message = match wanted.clone() {
+                    Some(target) => Message::Target(target),
+                    None => Message::Forget(key.clone()),
                 };
+                // This fails if the worker has ended. The next reconcile starts a new one.
+                let _ = worker.send(message).await;
                 Done::Sent(key, worker, wanted)
             });
         }

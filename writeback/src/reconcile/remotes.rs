@@ -18,7 +18,7 @@ use nsclass_shared::{
 use tokio::time::{Instant, timeout};
 
 use crate::{
-    branch::worker::BranchRemote,
+    branch::BranchRemote,
     change::Remote,
     git::SigningKey,
     spec::{

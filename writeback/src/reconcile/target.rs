@@ -14,7 +14,7 @@ use nsclass_shared::{
 };
 
 use crate::{
-    branch::worker::Assigned,
+    branch::Assigned,
     change::{Prune, Target, TargetKey},
     merge::{Options, Owner},
     spec::world::RuleId,

@@ -16,9 +16,10 @@ use serde_json::{Value, json};
 
 use super::noise::is_published;
 use crate::{
-    change::{Change, MAX_LISTED, Message, Resync, Streamed, TargetKey, Unfit, What},
+    branch::Message,
+    change::{Basis, Change, MAX_LISTED, Resync, Streamed, TargetKey, Unfit, What},
     merge::Origin,
-    spec::world::{Selection, StreamId},
+    spec::world::StreamId,
 };
 
 /// So many mappings in `managedFields` need as much memory as the largest object when they are parsed.
@@ -33,7 +34,7 @@ pub struct StreamListing {
     target: TargetKey,
     id: StreamId,
     resource: ApiResource,
-    selection: Selection,
+    basis: Arc<Basis>,
     alive: Alive,
     list: List,
     /// How many objects the current list has, including those that the scope filter held back.
@@ -56,11 +57,11 @@ struct List {
 
 impl StreamListing {
     /// Creates the state before the first event. `alive` is what a previous watch of the same objects returned.
-    pub fn new(target: TargetKey, id: StreamId, resource: ApiResource, selection: Selection, alive: Alive) -> Self {
+    pub fn new(target: TargetKey, id: StreamId, resource: ApiResource, basis: Arc<Basis>, alive: Alive) -> Self {
         let list = List::default();
         let listed = Arc::default();
         let key = RandomState::new();
-        Self { target, id, resource, selection, alive, list, listed, key }
+        Self { target, id, resource, basis, alive, list, listed, key }
     }
 
     /// Returns a callback that must see every event before the scope filter does.
@@ -167,6 +168,7 @@ impl StreamListing {
             unselected,
             refused,
             streamed: vec![Streamed::of(&self.id)],
+            basis: Some(self.basis.clone()),
         }
     }
 
@@ -181,11 +183,12 @@ impl StreamListing {
             refused: vec![],
             deleted: vec![],
             streamed: vec![],
+            basis: Some(self.basis.clone()),
         })
     }
 
     fn picks(&self, object: &TextObject) -> bool {
-        self.selection.picks(&object.labels()) && !is_published(&self.id.kind, &object.name_any())
+        self.basis.selection.picks(&object.labels()) && !is_published(&self.id.kind, &object.name_any())
     }
 
     fn change(&self, object: &TextObject, what: What) -> Message {

@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::listing::{Alive, StreamListing};
 use crate::{
-    branch::Worker,
+    branch::{Message, Worker},
     change::{Basis, Streamed, TargetKey},
     report::latest::LatestReports,
     spec::{status::Progress, world::StreamId},
@@ -60,7 +60,7 @@ impl Stream {
         let target = self.target.clone();
         let id = self.id.clone();
         let resource = self.resource.clone();
-        let mut listing = StreamListing::new(target, id, resource, self.basis.selection.clone(), alive);
+        let mut listing = StreamListing::new(target, id, resource, self.basis.clone(), alive);
         self.follow(&mut listing).await;
         listing.into_alive()
     }
@@ -86,7 +86,7 @@ impl Stream {
                     // Send the message even after a stop, because a deletion is reported only once.
                     let message = listing.take(event);
                     if let Some(message) = message {
-                        let sent = self.worker.send_from(message, &self.basis).await;
+                        let sent = self.worker.send(message).await;
                         if sent.is_err() {
                             return;
                         }
@@ -97,7 +97,8 @@ impl Stream {
                 }
                 Err(error) => {
                     let is_kind_gone = self.report_error(&error);
-                    let sent = self.worker.send_interruption(self.target.clone(), Streamed::of(&self.id)).await;
+                    let message = Message::Interrupted(self.target.clone(), Streamed::of(&self.id));
+                    let sent = self.worker.send(message).await;
                     if is_kind_gone || sent.is_err() {
                         return;
                     }

@@ -20,7 +20,8 @@ use nsclass_shared::{mutex::lock, runtime::watch_cluster};
 use nsclass_testkit::{ControlPlane, Options, eventually, git_server::Origin, lacks};
 use nsclass_writeback::{
     author::{Audit, Receiver, serve},
-    change::{Change, Message, What},
+    branch::Message,
+    change::{Change, What},
     metrics::WritebackMetrics,
 };
 use rcgen::{CertifiedKey, generate_simple_self_signed};

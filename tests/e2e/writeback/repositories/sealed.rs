@@ -11,7 +11,7 @@ use nsclass_testkit::{
     eventually,
     git_server::Origin,
 };
-use nsclass_writeback::{branch::seal::Sealer, change::Message};
+use nsclass_writeback::branch::{Message, seal::Sealer};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

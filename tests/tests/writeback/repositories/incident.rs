@@ -9,7 +9,7 @@ use nsclass_testkit::{
     eventually,
     git_server::Origin,
 };
-use nsclass_writeback::change::Message;
+use nsclass_writeback::branch::Message;
 use serde_json::{Value, json};
 
 use crate::helpers::repositories::{Live, Stage, Wanted, id, local};

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::git_server::Origin;
-use nsclass_writeback::{change::Message, spec::path::unsafe_name};
+use nsclass_writeback::{branch::Message, spec::path::unsafe_name};
 use serde_json::json;
 
 use crate::helpers::repositories::{FILES, Live, Stage, Wanted, id, local};

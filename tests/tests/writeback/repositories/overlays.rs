@@ -9,7 +9,7 @@ use nsclass_testkit::{
     eventually,
     git_server::{Https, Origin},
 };
-use nsclass_writeback::change::Message;
+use nsclass_writeback::branch::Message;
 use serde_json::json;
 
 use crate::helpers::repositories::{Live, Stage, Wanted, https};
@@ -71,7 +71,7 @@ async fn f76_a_live_change_reaches_the_overlay_and_no_other_one() -> Result<()> 
 
     for memory in ["256Mi", "512Mi"] {
         let change = live.put(id.clone(), web(memory));
-        stage.worker.send(nsclass_writeback::change::Message::Change(change)).await?;
+        stage.worker.send(Message::Change(change)).await?;
         eventually("the overlay has the new limit", async || {
             let rendered = render("prod")?;
             ensure!(rendered.contains(&format!("memory: {memory}")), "{rendered}; {:?}", stage.recorder.last());

@@ -9,7 +9,8 @@ use nsclass_testkit::{
     holds_for,
 };
 use nsclass_writeback::{
-    change::{Message, Prune, Remote, Resync, Unfit},
+    branch::Message,
+    change::{Prune, Remote, Resync, Unfit},
     spec::message::MessageTemplate,
 };
 use serde_json::json;

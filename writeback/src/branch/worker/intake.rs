@@ -13,7 +13,7 @@ use crate::{
     author::evidence::Authorship,
     branch::target_state::TargetState,
     change::{
-        Basis, Change, Message, Resync, Streamed, Target, TargetKey,
+        Change, Resync, Streamed, Target, TargetKey,
         batch::{Author, Batch, Step, Work},
     },
     merge::Options,
@@ -25,28 +25,37 @@ const MAX_MESSAGES: usize = 1024;
 
 /// A target with its options.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Assigned {
-    pub(crate) spec: Arc<Target>,
-    pub(crate) options: Arc<Options>,
+pub struct Assigned {
+    /// What its worker needs to read and write the folder.
+    pub spec: Arc<Target>,
+    /// What decides which changes are written.
+    pub options: Arc<Options>,
 }
 
-/// What a worker receives.
-pub(crate) enum Input {
-    Message(Message),
-    Assigned(Assigned),
-    Listed(Resync, Arc<Basis>),
+/// A message to a worker. Messages from one sender arrive in order.
+#[derive(Clone, Debug)]
+pub enum Message {
+    /// A target was added or its spec changed. Its folder is validated again.
+    Target(Assigned),
+    /// A target was deleted. Its pending changes are dropped, and the folder is kept (F60).
+    Forget(TargetKey),
+    /// An object changed.
+    Change(Change),
+    /// All objects of a target were listed.
+    Resync(Resync),
+    /// A watch has failed, and so can be late with deletions.
     Interrupted(TargetKey, Streamed),
 }
 
 /// A message that waits until the author is known. The order of messages is kept.
 pub(super) enum Waiting {
     Change(Change, Instant),
-    Resync(Resync, Option<Arc<Basis>>),
+    Resync(Resync),
 }
 
 impl Worker {
     /// Handles a message, and all others that are already in the queue.
-    pub(super) fn receive_all(&mut self, first: Input) {
+    pub(super) fn receive_all(&mut self, first: Message) {
         self.receive(first);
         self.receive_queued();
     }
@@ -70,21 +79,9 @@ impl Worker {
         }
     }
 
-    fn receive(&mut self, input: Input) {
-        let (message, basis) = match input {
-            Input::Message(message) => (message, None),
-            Input::Listed(list, basis) => (Message::Resync(list), Some(basis)),
-            Input::Assigned(target) => return self.set_target(target),
-            Input::Interrupted(target, kind) => {
-                if let Some(entry) = self.targets.get_mut(&target) {
-                    entry.interrupted.insert(kind);
-                }
-                return;
-            }
-        };
-
+    fn receive(&mut self, message: Message) {
         match message {
-            Message::Target(spec) => self.set_target(Assigned { spec, options: Arc::default() }),
+            Message::Target(target) => self.set_target(target),
             Message::Forget(target) => {
                 self.targets.remove(&target);
                 self.drop_pending(&target);
@@ -95,7 +92,12 @@ impl Worker {
             Message::Resync(resync) => {
                 let Some(entry) = self.targets.get_mut(&resync.target) else { return };
                 entry.interrupted.retain(|kind| !resync.streamed.contains(kind));
-                self.waiting.push_back(Waiting::Resync(resync, basis));
+                self.waiting.push_back(Waiting::Resync(resync));
+            }
+            Message::Interrupted(target, kind) => {
+                if let Some(entry) = self.targets.get_mut(&target) {
+                    entry.interrupted.insert(kind);
+                }
             }
             // The target was deleted, or is not known yet.
             Message::Change(_) => {}
@@ -108,7 +110,7 @@ impl Worker {
         while let Some(front) = self.waiting.front() {
             let author = match front {
                 Waiting::Change(change, since) => self.author(change, *since, at_once),
-                Waiting::Resync(..) => Some(self.default_author()),
+                Waiting::Resync(_) => Some(self.default_author()),
             };
             let Some(author) = author else { break };
             match self.waiting.pop_front() {
@@ -119,7 +121,7 @@ impl Worker {
                     let ended = self.window.add(now, author, change.target, step, bytes);
                     self.batches.extend(ended.into_iter().map(Batch::of_window).map(Arc::new));
                 }
-                Some(Waiting::Resync(resync, basis)) => self.add_resync(resync, basis, author),
+                Some(Waiting::Resync(resync)) => self.add_resync(resync, author),
                 None => {}
             }
         }
@@ -129,7 +131,7 @@ impl Worker {
     }
 
     /// Adds a resync, which includes all earlier changes of the same objects.
-    fn add_resync(&mut self, resync: Resync, basis: Option<Arc<Basis>>, author: Author) {
+    fn add_resync(&mut self, resync: Resync, author: Author) {
         self.batches.extend(self.window.close().map(Batch::of_window).map(Arc::new));
         // Replace a pending resync of the same kind, unless changes followed it. Their commits would then contain
         // changes of other authors.
@@ -148,7 +150,7 @@ impl Worker {
             entry.resynced.extend(resync.streamed.iter().cloned());
             entry.needed_resync = None;
         }
-        self.batches.push_back(Arc::new(Batch::of_resync(resync, basis, author)));
+        self.batches.push_back(Arc::new(Batch::of_resync(resync, author)));
     }
 
     /// The author if no audit event can name one.
@@ -205,7 +207,7 @@ impl Worker {
         self.batches.retain(|batch| batch.target != *target);
         self.waiting.retain(|waiting| match waiting {
             Waiting::Change(change, _) => change.target != *target,
-            Waiting::Resync(resync, _) => resync.target != *target,
+            Waiting::Resync(resync) => resync.target != *target,
         });
         if self.window.target() == Some(target) {
             self.window.close();

@@ -130,7 +130,7 @@ impl BatchPlanner<'_> {
                 now: Instant::now(),
                 present: &present,
                 author: &batch.author,
-                basis: batch.basis.as_ref(),
+                basis: batch.basis(),
             };
             decide(&inputs, agreed, &batch.work, &only_replicas)
         })

@@ -54,7 +54,7 @@ impl Worker {
                         present.change(&step);
                     }
                 }
-                Waiting::Resync(list, _) => {
+                Waiting::Resync(list) => {
                     if let Some(present) = by_target.get_mut(&list.target) {
                         present.list(list);
                     }

@@ -87,6 +87,7 @@ pub(super) fn list(sample: &Value, objects: &[Value]) -> Resync {
         refused: vec![],
         deleted: vec![],
         streamed: vec![Streamed { group, resource, namespace }],
+        basis: None,
     }
 }
 

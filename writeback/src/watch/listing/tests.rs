@@ -1,6 +1,7 @@
 use nsclass_shared::{identity::GroupResource, scope::Selector};
 
 use super::*;
+use crate::spec::world::Selection;
 
 fn listing(selector: &Value) -> StreamListing {
     let kind = GroupResource { group: String::new(), resource: "configmaps".to_owned() };
@@ -14,7 +15,11 @@ fn listing(selector: &Value) -> StreamListing {
     };
     let selector = Selector::compile(&serde_json::from_value(selector.clone()).unwrap()).unwrap();
     let target = TargetKey { namespace: "pay".into(), name: "prod".into() };
-    StreamListing::new(target, id, resource, Selection(vec![selector]), Alive::default())
+    StreamListing::new(target, id, resource, basis(selector), Alive::default())
+}
+
+fn basis(selector: Selector) -> Arc<Basis> {
+    Arc::new(Basis { namespace_uid: None, selection: Selection(vec![selector]) })
 }
 
 /// Lists these objects and returns the message to the worker as text.
@@ -87,7 +92,7 @@ fn f50_an_object_that_is_missing_in_a_complete_list_is_deleted_also_after_a_new_
     // The next watch has another selector. Objects that it does not select still exist.
     let selector = Selector::compile(&serde_json::from_value(json!({ "matchLabels": { "tier": "y" } })).unwrap());
     let StreamListing { target, id, resource, alive, .. } = listing;
-    let mut next = StreamListing::new(target, id, resource, Selection(vec![selector.unwrap()]), alive);
+    let mut next = StreamListing::new(target, id, resource, basis(selector.unwrap()), alive);
     assert_eq!(list(&mut next, &[a, d]), "resync [] unselected [a d] deleted [c]");
     assert_eq!(list(&mut next, &[]), "resync []");
 }
