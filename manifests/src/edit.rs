@@ -5,7 +5,6 @@
 //!   substituted value, keep their bytes and are listed in `Edited::refused`. Callers that do not accept a partial edit
 //!   must check that list.
 //! - [`remove_document`] removes one document from a file.
-//! - [`set_namespace`] sets `metadata.namespace`.
 //! - [`new_file`] formats an object as a new file.
 //! - [`add_resource`] and [`remove_resource`] change one entry of a kustomization's `resources`.
 //!
@@ -35,7 +34,7 @@ mod walk;
 
 pub use change::Change;
 pub(crate) use document::new_document;
-pub use document::{Edited, edit, new_file, remove_document, set_namespace};
+pub use document::{Edited, edit, new_file, remove_document};
 pub use item_name::{ITEM_KEYS, item_names};
 pub(crate) use matching::matching;
 pub use refused::{Reason, Refused};

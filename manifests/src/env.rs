@@ -12,13 +12,6 @@ pub fn is_env(keys: &[&str]) -> bool {
     matches!(keys, [.., "containers" | "initContainers", "env"])
 }
 
-/// Whether another order could give these variables other values. Kubernetes expands `$(NAME)` only from earlier
-/// variables, and the last of two variables with one name wins.
-pub fn order_matters(variables: &[Value]) -> bool {
-    let has_reference = |variable: &Value| variable["value"].as_str().is_some_and(|value| value.contains("$("));
-    variables.iter().any(has_reference) || !has_unique_names(variables)
-}
-
 /// Whether two orders of the same variables give them the same values: the names are unique, and each `$(NAME)` sees the
 /// same earlier variables.
 pub fn are_equal_orders(one: &[Value], other: &[Value]) -> bool {

@@ -25,7 +25,7 @@ impl FieldPath {
 
     /// This path with one more step.
     #[must_use]
-    pub fn then(&self, step: Step) -> Self {
+    pub(crate) fn then(&self, step: Step) -> Self {
         let mut steps = Vec::with_capacity(self.0.len() + 1);
         steps.extend_from_slice(&self.0);
         steps.push(step);
@@ -34,18 +34,18 @@ impl FieldPath {
 
     /// This path with one more key.
     #[must_use]
-    pub fn key(&self, key: &'static str) -> Self {
+    pub(crate) fn key(&self, key: &'static str) -> Self {
         self.then(Step::Key(Cow::Borrowed(key)))
     }
 
     /// The path of the mapping or sequence that contains the field.
     #[must_use]
-    pub fn parent(&self) -> Self {
+    pub(crate) fn parent(&self) -> Self {
         Self(self.0[..self.0.len().saturating_sub(1)].to_vec())
     }
 
     /// The steps.
-    pub fn steps(&self) -> &[Step] {
+    pub(crate) fn steps(&self) -> &[Step] {
         &self.0
     }
 

@@ -156,7 +156,7 @@ impl Folder {
     }
 
     /// The fields that the context of a document sets: its kustomizations, or the target's namespace context.
-    pub fn supplied(&self, index: usize) -> Supplied {
+    pub(crate) fn supplied(&self, index: usize) -> Supplied {
         let rendered = self.in_render[index].map(|(render, position)| &self.renders[render].documents[position]);
         let mut supplied = rendered.map(|rendered| rendered.supplied.clone()).unwrap_or_default();
         let document = &self.documents[index];
@@ -167,7 +167,7 @@ impl Folder {
     }
 
     /// The reader of a document: kustomize if a kustomization includes it, otherwise the Kubernetes decoder (F38).
-    pub fn reader(&self, index: usize) -> Reader {
+    pub(crate) fn reader(&self, index: usize) -> Reader {
         if self.documents[index].named_by.is_some() { Reader::Kustomize } else { Reader::Kubernetes }
     }
 

@@ -53,18 +53,18 @@ impl Node {
 pub struct Context {
     /// The distinct namespaces that are assigned to it, each with the outermost kustomization that assigns it. There
     /// are at most four, which is enough for a message.
-    pub namespaces: Vec<(Arc<str>, NodeId)>,
+    pub(crate) namespaces: Vec<(Arc<str>, NodeId)>,
     /// An unsupported kustomization above it, if any. What that one does to the file is unknown.
-    pub unsupported: Option<NodeId>,
+    pub(crate) unsupported: Option<NodeId>,
     /// The number of paths through kustomizations that lead to it.
-    pub paths: u64,
+    pub(crate) paths: u64,
     /// Up to two kustomizations through which different paths lead to it.
-    pub forks: Vec<NodeId>,
+    pub(crate) forks: Vec<NodeId>,
 }
 
 /// A file that kustomizations list.
 #[derive(Debug, Clone, Default)]
-pub struct Reached {
+pub(crate) struct Reached {
     /// The kustomizations that list it.
     pub named_by: Vec<NodeId>,
     /// What they do to it together.
@@ -96,12 +96,12 @@ impl Graph {
     }
 
     /// The context of a file, or `None` if no kustomization lists it.
-    pub fn reached(&self, file: &FolderPath) -> Option<&Reached> {
+    pub(crate) fn reached(&self, file: &FolderPath) -> Option<&Reached> {
         self.reached.get(file)
     }
 
     /// The path of a kustomization file.
-    pub fn path(&self, id: NodeId) -> &FolderPath {
+    pub(crate) fn path(&self, id: NodeId) -> &FolderPath {
         &self.node(id).record.path
     }
 

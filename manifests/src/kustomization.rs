@@ -8,27 +8,27 @@ mod parse;
 
 use std::sync::Arc;
 
-pub use entry::{EntryError, resolve};
-pub use parse::parse;
+pub(crate) use entry::{EntryError, resolve};
+pub(crate) use parse::parse;
 
 use crate::{path::FolderPath, record::Fault};
 
 /// The file names of a kustomization, in the order in which kustomize tries them.
-pub const FILE_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+pub(crate) const FILE_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 /// The supported content of a kustomization.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Kustomization {
     /// The namespace that it assigns.
-    pub namespace: Option<Arc<str>>,
+    pub(crate) namespace: Option<Arc<str>>,
     /// The entries of `resources` as written.
-    pub resources: Vec<String>,
+    pub(crate) resources: Vec<String>,
     /// The entries of `bases` as written; kustomize reads them after `resources`.
-    pub bases: Vec<String>,
+    pub(crate) bases: Vec<String>,
     /// Whether `resources` is a list, so that a line can be added to it.
-    pub has_resources_list: bool,
+    pub(crate) has_resources_list: bool,
     /// Unsupported keys that have a value.
-    pub unsupported: Vec<String>,
+    pub(crate) unsupported: Vec<String>,
 }
 
 /// A kustomization file of the folder.
@@ -49,18 +49,18 @@ pub(crate) fn is_key(key: &str) -> bool {
 
 impl KustomizationRecord {
     /// Reads a kustomization file.
-    pub fn new(path: FolderPath, bytes: Arc<[u8]>) -> Self {
+    pub(crate) fn new(path: FolderPath, bytes: Arc<[u8]>) -> Self {
         let parsed = parse(&bytes);
         Self { path, bytes, parsed }
     }
 
     /// The directory that the entries are relative to.
-    pub fn directory(&self) -> FolderPath {
+    pub(crate) fn directory(&self) -> FolderPath {
         self.path.parent()
     }
 
     /// Whether it uses only supported keys.
-    pub fn is_supported(&self) -> bool {
+    pub(crate) fn is_supported(&self) -> bool {
         self.parsed.as_ref().is_ok_and(|parsed| parsed.unsupported.is_empty())
     }
 }

@@ -40,7 +40,7 @@ use crate::{
 };
 
 /// The files of a repository by path, as far as they are needed.
-pub type Files = BTreeMap<FolderPath, Arc<[u8]>>;
+pub(crate) type Files = BTreeMap<FolderPath, Arc<[u8]>>;
 
 /// The overlay in the directory of a target.
 #[derive(Debug, Clone)]

@@ -3,7 +3,7 @@
 use std::{fmt, sync::Arc};
 
 /// The longest supported path, in bytes.
-pub const MAX_PATH_BYTES: usize = 1024;
+pub(crate) const MAX_PATH_BYTES: usize = 1024;
 
 /// The path of a file or a directory in a folder, such as `a/b.yaml`. The folder itself has the empty path.
 ///
@@ -20,7 +20,7 @@ pub enum PathError {
     /// It leads out of the folder with `..`.
     #[error("the path leads out of the folder")]
     Outside,
-    /// It contains a control character or a backslash, or is longer than [`MAX_PATH_BYTES`].
+    /// It contains a control character or a backslash, or is longer than `MAX_PATH_BYTES`.
     #[error("the path is too long, or contains a backslash or a control character")]
     Invalid,
 }
@@ -43,7 +43,7 @@ impl FolderPath {
     ///
     /// # Errors
     /// [`PathError`] if the path is invalid or leads out of the folder.
-    pub fn join(&self, text: &str) -> Result<Self, PathError> {
+    pub(crate) fn join(&self, text: &str) -> Result<Self, PathError> {
         if text.starts_with('/') {
             return Err(PathError::Absolute);
         }
@@ -68,7 +68,7 @@ impl FolderPath {
     ///
     /// # Errors
     /// [`PathError::Invalid`] if the name is not a single valid component.
-    pub fn child(&self, name: &str) -> Result<Self, PathError> {
+    pub(crate) fn child(&self, name: &str) -> Result<Self, PathError> {
         match name {
             "" | "." | ".." => Err(PathError::Invalid),
             name if name.contains('/') => Err(PathError::Invalid),

@@ -105,11 +105,6 @@ impl Plan {
     pub fn is_empty(&self) -> bool {
         self.files.is_empty()
     }
-
-    /// How many Secrets were refused (F39).
-    pub fn secrets(&self) -> usize {
-        self.refused.iter().filter(|(_, refusal)| matches!(refusal, Refusal::Secret(_))).count()
-    }
 }
 
 impl fmt::Display for Plan {

@@ -40,7 +40,7 @@ pub enum FileContent {
 
 /// Where a fault is reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum When {
+pub(crate) enum When {
     /// Everywhere.
     Always,
     /// If a kustomization includes the document (F19).
@@ -55,15 +55,15 @@ pub enum When {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fault {
     /// Where it is reported.
-    pub when: When,
+    pub(crate) when: When,
     /// The document, from 1; `None` for the whole file.
-    pub document: Option<u32>,
+    pub(crate) document: Option<u32>,
     /// The kind of problem.
-    pub reason: Reason,
+    pub(crate) reason: Reason,
     /// What is wrong.
-    pub what: String,
+    pub(crate) what: String,
     /// What to change.
-    pub remedy: String,
+    pub(crate) remedy: String,
 }
 
 /// A document with content.
@@ -91,24 +91,24 @@ pub struct DocumentRecord {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Extra {
     /// Whether its values are encrypted.
-    pub is_encrypted: bool,
+    pub(crate) is_encrypted: bool,
     /// The problems of the document.
-    pub faults: Vec<Fault>,
+    pub(crate) faults: Vec<Fault>,
     /// Fields besides `metadata.namespace` that kustomize sets to the assigned namespace (F17).
-    pub supplied: Vec<FieldPath>,
+    pub(crate) supplied: Vec<FieldPath>,
     /// References to other objects, in the order in which kustomize resolves them (F17).
-    pub references: Vec<Reference>,
+    pub(crate) references: Vec<Reference>,
     /// Fields that contain `${NAME}` (F42).
-    pub substituted: Vec<String>,
+    pub(crate) substituted: Vec<String>,
     /// The kind that a `CustomResourceDefinition` defines.
-    pub defines: Option<Definition>,
+    pub(crate) defines: Option<Definition>,
     /// What a Flux Kustomization or an Argo CD Application applies (F24).
-    pub applies: Option<Applier>,
+    pub(crate) applies: Option<Applier>,
 }
 
 /// A mapping with the name of another object. kustomize sets the namespace of that object in it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Reference {
+pub(crate) struct Reference {
     /// The path of the mapping.
     pub at: FieldPath,
     /// The index of its rule in the table of field specifications, which contains the kinds that it can refer to.
@@ -136,7 +136,7 @@ pub struct Definition {
 
 /// An object that makes Flux or Argo CD apply directories.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Applier {
+pub(crate) struct Applier {
     /// Its type, for messages.
     pub what: &'static str,
     /// The directories that it applies, as written, relative to the root of the repository.
@@ -151,36 +151,31 @@ pub struct Applier {
 
 impl FileRecord {
     /// The documents that contain an object.
-    pub fn documents(&self) -> &[DocumentRecord] {
+    pub(crate) fn documents(&self) -> &[DocumentRecord] {
         if let FileContent::Objects(documents) = &self.content { documents } else { &[] }
-    }
-
-    /// The document with this number.
-    pub fn document(&self, number: u32) -> Option<&DocumentRecord> {
-        self.documents().iter().find(|document| document.number == number)
     }
 }
 
 impl DocumentRecord {
     /// The properties that few documents have, if this one has any.
-    pub fn extra(&self) -> Option<&Extra> {
+    pub(crate) fn extra(&self) -> Option<&Extra> {
         self.extra.as_deref()
     }
 
     /// Whether its values are encrypted.
-    pub fn is_encrypted(&self) -> bool {
+    pub(crate) fn is_encrypted(&self) -> bool {
         self.extra().is_some_and(|extra| extra.is_encrypted)
     }
 
     /// `Kind name`, for messages.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         format!("{} {}", self.kind, self.name.as_deref().unwrap_or("without a name"))
     }
 }
 
 /// Stores equal strings once. Thousands of documents share a few apiVersions, kinds and namespaces.
 #[derive(Debug, Default)]
-pub struct Interner(HashSet<Arc<str>>);
+pub(crate) struct Interner(HashSet<Arc<str>>);
 
 impl Interner {
     /// The shared copy of `text`.

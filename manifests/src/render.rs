@@ -35,20 +35,20 @@ pub struct RenderedDocument {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Supplied {
     /// `metadata.namespace`.
-    pub namespace: Option<Arc<str>>,
+    pub(crate) namespace: Option<Arc<str>>,
     /// Other fields, by path (F17).
-    pub fields: Vec<(FieldPath, Arc<str>)>,
+    pub(crate) fields: Vec<(FieldPath, Arc<str>)>,
 }
 
 impl Supplied {
     /// All fields, `metadata.namespace` first.
-    pub fn all(&self) -> impl Iterator<Item = (FieldPath, &Arc<str>)> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = (FieldPath, &Arc<str>)> {
         let namespace = self.namespace.iter().map(|value| (FieldPath::keys(&["metadata", "namespace"]), value));
         namespace.chain(self.fields.iter().map(|(path, value)| (path.clone(), value)))
     }
 
     /// Sets the fields in the value of a document.
-    pub fn apply(&self, value: &mut Value) {
+    pub(crate) fn apply(&self, value: &mut Value) {
         for (path, text) in self.all() {
             path.set(value, Value::String(text.to_string()));
         }

@@ -46,7 +46,7 @@ impl Tree {
     }
 
     /// The bytes of a file, which can be a kustomization.
-    pub fn bytes_of(&self, path: &FolderPath) -> Option<Arc<[u8]>> {
+    pub(crate) fn bytes_of(&self, path: &FolderPath) -> Option<Arc<[u8]>> {
         if let Some(file) = self.files.get(path) {
             return Some(file.bytes.clone());
         }
@@ -69,7 +69,7 @@ impl Tree {
 
     /// The tree after `changes`: new bytes, or `None` for a deleted file. Unchanged files are shared.
     #[must_use]
-    pub fn with(&self, changes: impl IntoIterator<Item = (FolderPath, Option<Arc<[u8]>>)>) -> Self {
+    pub(crate) fn with(&self, changes: impl IntoIterator<Item = (FolderPath, Option<Arc<[u8]>>)>) -> Self {
         let mut tree = self.clone();
         let mut interner = Interner::default();
         for (path, bytes) in changes {

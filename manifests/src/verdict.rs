@@ -37,7 +37,7 @@ impl Finding {
 
     /// This finding, for one document of the file.
     #[must_use]
-    pub fn in_document(mut self, document: u32) -> Self {
+    pub(crate) fn in_document(mut self, document: u32) -> Self {
         self.document = Some(document);
         self
     }

@@ -37,11 +37,11 @@ pub use resolve::Reader;
 pub use value::{ValueError, ValueErrorKind};
 
 /// The largest supported file, in bytes. An object in the API server has at most 1.5 MiB, a bundle of CRDs a few MiB.
-pub const MAX_BYTES: usize = 16 << 20;
+pub(crate) const MAX_BYTES: usize = 16 << 20;
 /// The most documents in one file, empty ones included.
 pub const MAX_DOCUMENTS: usize = 10_000;
 /// The most values in one file, about as many as ordinary YAML of [`MAX_BYTES`] contains.
-pub const MAX_NODES: usize = 2_000_000;
+pub(crate) const MAX_NODES: usize = 2_000_000;
 /// The deepest nesting of mappings and sequences. Real objects stay below 60. `nsclass-shared` cuts objects that are
 /// nested deeper than its `MOST_LEVELS`, and those must not be written, so this limit is lower.
 pub const MAX_DEPTH: usize = 96;

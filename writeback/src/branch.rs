@@ -70,7 +70,7 @@ impl Worker {
     }
 
     /// Whether both are handles of the same worker.
-    pub fn is(&self, other: &Self) -> bool {
+    pub(crate) fn is(&self, other: &Self) -> bool {
         self.0.same_channel(&other.0)
     }
 }
@@ -133,7 +133,7 @@ impl Workers {
     }
 
     /// Stops the worker of a repository that no target uses any more. Its pending changes are dropped.
-    pub fn close(&self, key: &RepositoryKey) {
+    pub(crate) fn close(&self, key: &RepositoryKey) {
         lock(&self.0.open).remove(key);
     }
 

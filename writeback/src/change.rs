@@ -1,7 +1,7 @@
 //! What the messages to a worker contain: targets, changes of live objects, and resyncs.
 
 pub(crate) mod batch;
-pub mod window;
+pub(crate) mod window;
 
 use std::{collections::HashSet, fmt, sync::Arc, time::Duration};
 
@@ -127,7 +127,7 @@ impl What {
 }
 
 /// The maximum memory in bytes for the objects of one [`Resync`] or one change.
-pub const MAX_LISTED: usize = 16 << 20;
+pub(crate) const MAX_LISTED: usize = 16 << 20;
 
 /// Why an object cannot be written to any folder.
 #[derive(Error, Clone, Copy, Debug, PartialEq, Eq)]
@@ -149,7 +149,7 @@ pub enum Unfit {
 
 impl Unfit {
     /// A short name for logs and summaries.
-    pub fn category(self) -> &'static str {
+    pub(crate) fn category(self) -> &'static str {
         match self {
             Self::Large => "size",
             Self::Unreadable => "unreadable",
@@ -217,12 +217,12 @@ impl fmt::Display for RepositoryKey {
 
 impl Resync {
     /// Whether the object would be listed here if it existed.
-    pub fn covers(&self, id: &LiveId) -> bool {
+    pub(crate) fn covers(&self, id: &LiveId) -> bool {
         self.streamed.iter().any(|streamed| streamed.covers(id))
     }
 
     /// All objects that exist, whether they are written or not.
-    pub fn existing(&self) -> HashSet<&LiveId> {
+    pub(crate) fn existing(&self) -> HashSet<&LiveId> {
         let refused = self.refused.iter().map(|(id, _)| id);
         self.objects.iter().map(|(id, _)| id).chain(&self.unselected).chain(refused).collect()
     }
@@ -243,7 +243,7 @@ impl Streamed {
     }
 
     /// Whether the object has this kind and namespace.
-    pub fn covers(&self, id: &LiveId) -> bool {
+    pub(crate) fn covers(&self, id: &LiveId) -> bool {
         self.group == id.group && self.resource == id.resource && self.namespace == id.namespace
     }
 }

@@ -7,30 +7,31 @@
 //! with the network.
 //!
 //! The program runs without user or system configuration, hooks or prompts, and only with the protocol of the
-//! repository ([`environment`]). Secrets never appear on a command line: [`keys`] writes them to private files for the
-//! duration of a call. There is no checkout: [`source`] reads files from the object store, and [`commit`] writes
+//! repository (`environment`). Secrets never appear on a command line: `keys` writes them to private files for the
+//! duration of a call. There is no checkout: `source` reads files from the object store, and `commit` writes
 //! commits to it.
 
 mod address;
-pub mod call;
-pub mod commit;
-pub mod environment;
-pub mod error;
+pub(crate) mod call;
+mod commit;
+mod environment;
+mod error;
 mod follow;
 mod history;
-pub mod keys;
-pub mod listing;
-pub mod repository;
+mod keys;
+mod listing;
+mod repository;
 mod resolve;
 mod sign;
-pub mod source;
-pub mod transfer;
+mod source;
+mod transfer;
 mod user;
 
-pub use commit::NewCommit;
+pub(crate) use commit::NewCommit;
 pub use error::GitError;
-pub use listing::{Listing, Node};
+pub(crate) use listing::Listing;
 pub use repository::{Budget, Repository};
 pub use sign::SigningKey;
-pub use source::GitSource;
-pub use transfer::{Pushed, Tips};
+pub(crate) use source::GitSource;
+pub use transfer::Pushed;
+pub(crate) use transfer::Tips;

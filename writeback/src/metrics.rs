@@ -67,11 +67,6 @@ impl WritebackMetrics {
     pub(super) fn audited(&self, result: &str) {
         self.audit.with_label_values(&[result]).inc();
     }
-
-    /// The number of pushed commits.
-    pub fn commits(&self) -> u64 {
-        self.commits.get()
-    }
 }
 
 /// The share of one worker in the number of conflicts. It is taken back when the worker ends.

@@ -69,7 +69,7 @@ enum Done {
 ///
 /// # Errors
 /// If one of its tasks panicked.
-pub async fn run(parts: Arc<WriteBack>, shutdown: CancellationToken) -> anyhow::Result<()> {
+pub(crate) async fn run(parts: Arc<WriteBack>, shutdown: CancellationToken) -> anyhow::Result<()> {
     let has_initial_events = tokio::select! {
         () = shutdown.cancelled() => return Ok(()),
         has_initial_events = wait_until_ready(&parts) => has_initial_events,

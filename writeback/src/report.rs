@@ -81,7 +81,7 @@ pub struct Refused {
 
 impl Refused {
     /// A message with their number, and the reason and the remedy for the first ones.
-    pub fn sentence(&self) -> String {
+    pub(crate) fn sentence(&self) -> String {
         let named: Vec<_> = self.first.iter().map(|entry| format!("{}: {}", entry.object, entry.message)).collect();
         let more = and_more(self.count - self.first.len());
         let objects = if self.count == 1 { "object is" } else { "objects are" };
@@ -104,9 +104,9 @@ pub struct RefusedObject {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RepositoryReport {
     /// Whether the last attempt to read it was successful.
-    pub reachable: State,
+    pub(crate) reachable: State,
     /// The tip of the branch, or `None` if the branch does not exist yet.
-    pub tip: Option<String>,
+    pub(crate) tip: Option<String>,
 }
 
 /// A message that is published once as an event.

@@ -4,29 +4,29 @@
 //! (admission.md A04).
 
 pub mod access;
-pub mod address;
-pub mod admit;
+pub(crate) mod address;
+pub(crate) mod admit;
 mod base;
 pub mod branch;
 pub mod credentials;
 pub mod failure;
 pub mod fault;
-pub mod fixed;
+pub(crate) mod fixed;
 pub mod kinds;
 pub mod message;
-pub mod overlap;
+pub(crate) mod overlap;
 pub mod path;
 pub mod person;
 pub mod provider;
 mod reason;
-pub mod redact;
+pub(crate) mod redact;
 pub mod served;
 mod ssh_key;
-pub mod status;
+pub(crate) mod status;
 pub mod target;
 #[cfg(test)]
 mod testing;
 pub mod url;
-pub mod world;
+pub(crate) mod world;
 
 pub use reason::WritebackReason;

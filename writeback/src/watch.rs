@@ -1,7 +1,7 @@
 //! Manages the watches of all targets.
 
 mod listing;
-pub mod noise;
+pub(crate) mod noise;
 mod stream;
 pub(crate) mod trial;
 
@@ -32,7 +32,7 @@ pub type Key = (TargetKey, StreamId);
 
 /// The desired settings of a watch.
 #[derive(Clone)]
-pub struct Wanted {
+pub(crate) struct Wanted {
     /// The objects that are written, and the UID of their namespace.
     pub basis: Arc<Basis>,
     /// The API resource of the kind.
@@ -44,7 +44,7 @@ pub struct Wanted {
 }
 
 /// The running watches.
-pub struct Streams {
+pub(crate) struct Streams {
     client: Client,
     scope: ScopeHandle,
     reports: Arc<LatestReports>,

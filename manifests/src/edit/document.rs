@@ -93,25 +93,6 @@ fn has_merge_key(value: &Value) -> bool {
     }
 }
 
-/// Sets `metadata.namespace` and changes nothing else. A new field is added after the name.
-///
-/// # Errors
-/// As [`edit`], and if the field itself cannot be changed.
-pub fn set_namespace(file: &File<'_>, number: usize, namespace: &str, reader: Reader) -> Result<Edited, Refused> {
-    let document = document(file, number)?;
-    let mut wanted = document.to_value(reader).map_err(|error| whole(Reason::Unreadable(error.kind)))?;
-    match wanted.get_mut("metadata") {
-        Some(Value::Object(metadata)) => metadata.insert("namespace".to_owned(), Value::from(namespace)),
-        _ => return Err(whole(Reason::Layout)),
-    };
-
-    let edited = edit(file, number, &wanted, reader, false)?;
-    match edited.refused.first() {
-        Some(refused) => Err(refused.clone()),
-        None => Ok(edited),
-    }
-}
-
 /// Returns the file without document `number`. Returns `None` if no other document has content, so that the file can be
 /// deleted.
 ///

@@ -13,7 +13,7 @@ use crate::{
 
 impl Graph {
     /// Builds the graph from the entries of every kustomization in the tree.
-    pub fn build(tree: &Tree) -> Self {
+    pub(crate) fn build(tree: &Tree) -> Self {
         let mut graph = Self::default();
         for (directory, records) in &tree.kustomizations {
             graph.add(directory, records);

@@ -17,7 +17,7 @@ pub struct KindTable {
 )]
 pub struct TableError {
     /// The line, from 1.
-    pub line: usize,
+    pub(crate) line: usize,
 }
 
 impl KindTable {

@@ -2,7 +2,7 @@ use crate::path::{FolderPath, PathError};
 
 /// Why an entry of `resources` or `bases` is invalid (folders.md F13). Only the text is checked, not the file system.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum EntryError {
+pub(crate) enum EntryError {
     /// It refers to another repository or a URL.
     #[error("is remote")]
     Remote,
@@ -42,7 +42,7 @@ const HOSTS: [&str; 5] = ["github.com", "gitlab.com", "bitbucket.org", "dev.azur
 ///
 /// # Errors
 /// [`EntryError`], from the text alone. Whether the path exists is not checked.
-pub fn resolve(directory: &FolderPath, entry: &str) -> Result<FolderPath, EntryError> {
+pub(crate) fn resolve(directory: &FolderPath, entry: &str) -> Result<FolderPath, EntryError> {
     if is_remote(entry) {
         return Err(EntryError::Remote);
     }

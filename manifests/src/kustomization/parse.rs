@@ -32,7 +32,7 @@ fn fault(what: impl Into<String>, remedy: impl Into<String>) -> Fault {
 /// # Errors
 /// Everything that kustomize or a strict reader would refuse. Unsupported keys are not errors here, but are listed in
 /// [`Kustomization::unsupported`].
-pub fn parse(bytes: &[u8]) -> Result<Kustomization, Vec<Fault>> {
+pub(crate) fn parse(bytes: &[u8]) -> Result<Kustomization, Vec<Fault>> {
     let file = record::parse(bytes, "correct the YAML")
         .map_err(|fault| vec![Fault { reason: Reason::InvalidKustomization, ..fault }])?;
     let Some(document) = file.documents.first().filter(|document| !document.is_empty()) else {

@@ -20,11 +20,11 @@ pub type Objects = BTreeMap<Identity, Rendered>;
 #[derive(Debug, Clone, PartialEq)]
 pub struct Rendered {
     /// The file in the repository with its document. `None` if kustomize generates it.
-    pub origin: Option<FolderPath>,
+    pub(crate) origin: Option<FolderPath>,
     /// Its position in the output, which is in the order of the files.
-    pub position: usize,
+    pub(crate) position: usize,
     /// The object.
-    pub value: Value,
+    pub(crate) value: Value,
 }
 
 /// Reads the output. `copy` is the directory of the repository's copy, which origins begin with.

@@ -220,7 +220,7 @@ impl Repository {
     }
 
     /// Whether the directory has a kustomization.
-    pub fn has(&self, directory: &FolderPath) -> bool {
+    pub(crate) fn has(&self, directory: &FolderPath) -> bool {
         self.kustomizations.contains_key(directory)
     }
 }

@@ -50,7 +50,7 @@ pub(crate) fn parse<'b>(bytes: &'b [u8], remedy: &str) -> Result<yaml::File<'b>,
 
 impl FileRecord {
     /// Reads a file that is not a kustomization.
-    pub fn read(path: FolderPath, bytes: Arc<[u8]>, interner: &mut Interner) -> Self {
+    pub(crate) fn read(path: FolderPath, bytes: Arc<[u8]>, interner: &mut Interner) -> Self {
         let content = content(&bytes, interner);
         Self { path, bytes, content }
     }

@@ -20,13 +20,13 @@ pub enum ErrorKind {
     /// The file is not UTF-8.
     #[error("the file is not UTF-8; save it as UTF-8")]
     NotUtf8,
-    /// More than [`MAX_BYTES`].
+    /// More than `MAX_BYTES`.
     #[error("the file has {0} bytes, but at most {MAX_BYTES} are supported; split it")]
     TooLarge(usize),
     /// More than [`MAX_DOCUMENTS`].
     #[error("the file has more than {MAX_DOCUMENTS} documents; split it")]
     TooManyDocuments,
-    /// More than [`MAX_NODES`].
+    /// More than `MAX_NODES`.
     #[error("the file has more than {MAX_NODES} values; split it")]
     TooManyNodes,
     /// Nested deeper than [`MAX_DEPTH`].

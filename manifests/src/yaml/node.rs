@@ -3,7 +3,7 @@
 use super::Position;
 use std::{borrow::Cow, ops::Range};
 
-/// A range of bytes in a file. `u32` is sufficient for [`super::MAX_BYTES`], and trees have many spans.
+/// A range of bytes in a file. `u32` is sufficient for `MAX_BYTES`, and trees have many spans.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Span {
     /// The first byte.
@@ -20,7 +20,7 @@ impl Span {
     }
 
     /// The span as a range of `usize`.
-    pub fn range(self) -> Range<usize> {
+    pub(crate) fn range(self) -> Range<usize> {
         self.start as usize..self.end as usize
     }
 }
@@ -99,9 +99,9 @@ pub struct Node<'a> {
 #[derive(Debug, Default)]
 pub struct Properties<'a> {
     /// The anchor's number, name, and span with its `&`.
-    pub anchor: Option<(usize, Cow<'a, str>, Span)>,
+    pub(crate) anchor: Option<(usize, Cow<'a, str>, Span)>,
     /// The tag resolved (`tag:yaml.org,2002:str`), and its span as written.
-    pub tag: Option<(String, Span)>,
+    pub(crate) tag: Option<(String, Span)>,
 }
 
 /// The type and content of a node.
@@ -200,7 +200,7 @@ impl<'a> Node<'a> {
     }
 
     /// The scalar, if this is one.
-    pub fn as_scalar(&self) -> Option<&Scalar<'a>> {
+    pub(crate) fn as_scalar(&self) -> Option<&Scalar<'a>> {
         if let Content::Scalar(scalar) = &self.content { Some(scalar) } else { None }
     }
 
@@ -215,12 +215,12 @@ impl<'a> Node<'a> {
     }
 
     /// The anchor's number, if it has one.
-    pub fn anchor(&self) -> Option<usize> {
+    pub(crate) fn anchor(&self) -> Option<usize> {
         self.properties.as_ref()?.anchor.as_ref().map(|(id, ..)| *id)
     }
 
     /// The tag, resolved, if it has one.
-    pub fn tag(&self) -> Option<&str> {
+    pub(crate) fn tag(&self) -> Option<&str> {
         self.properties.as_ref()?.tag.as_ref().map(|(tag, _)| tag.as_str())
     }
 

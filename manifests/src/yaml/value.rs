@@ -88,7 +88,7 @@ impl<'a> Document<'a> {
     ///
     /// # Errors
     /// As [`Document::to_value`].
-    pub fn node_value(&self, node: &Node<'a>, reader: Reader) -> Result<Value, ValueError> {
+    pub(crate) fn node_value(&self, node: &Node<'a>, reader: Reader) -> Result<Value, ValueError> {
         self.convert(self.anchors(), reader).node(node, false)
     }
 }

@@ -1,7 +1,7 @@
 //! Tests edits of one document and their exact result.
 
 use nsclass_manifests::{
-    edit::{Edited, Reason, edit, remove_document, set_namespace},
+    edit::{Edited, Reason, edit, remove_document},
     yaml::{Reader, parse},
 };
 use serde_json::{Value, json};
@@ -350,17 +350,13 @@ fn f32_an_unknown_layout_is_refused() {
 
 #[test]
 fn f35_a_namespace_is_added_after_the_name() {
-    let text = "kind: A\nmetadata:\n  name: x # n\n  labels: {}\nspec: {}\n";
-    let file = parse(text.as_bytes()).unwrap();
-    let edited = set_namespace(&file, 1, "team-a", Reader::Kustomize).unwrap();
-    assert_eq!(edited.text, "kind: A\nmetadata:\n  name: x # n\n  namespace: team-a\n  labels: {}\nspec: {}\n");
-    let file = parse(edited.text.as_bytes()).unwrap();
-    assert_eq!(set_namespace(&file, 1, "team-a", Reader::Kustomize).unwrap().changes, []);
-    let file = parse(b"metadata: {name: x}\n").unwrap();
-    assert_eq!(
-        set_namespace(&file, 1, "1", Reader::Kustomize).unwrap().text,
-        "metadata: {name: x, namespace: \"1\"}\n"
-    );
+    let add_namespace = |text: &str, namespace: &str| {
+        edited_as(Reader::Kustomize, text, |wanted| wanted["metadata"]["namespace"] = namespace.into()).text
+    };
+
+    let block = add_namespace("kind: A\nmetadata:\n  name: x # n\n  labels: {}\nspec: {}\n", "team-a");
+    assert_eq!(block, "kind: A\nmetadata:\n  name: x # n\n  namespace: team-a\n  labels: {}\nspec: {}\n");
+    assert_eq!(add_namespace("metadata: {name: x}\n", "1"), "metadata: {name: x, namespace: \"1\"}\n");
 }
 
 #[test]

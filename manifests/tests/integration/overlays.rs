@@ -395,7 +395,7 @@ fn f39_an_overlay_gets_no_data_of_a_secret() {
     for name in ["login", "new"] {
         let plan = planned(&folder, true, &[Change::Put(secret(name, "bmV3"))]).unwrap();
         assert!(plan.is_empty(), "{name}: {plan:?}");
-        assert_eq!(plan.secrets(), 1, "{name}: {plan:?}");
+        assert!(matches!(plan.refused[..], [(_, Refusal::Secret(_))]), "{name}: {plan:?}");
     }
 }
 

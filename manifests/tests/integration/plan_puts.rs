@@ -280,11 +280,12 @@ fn f18_a_live_object_with_the_identity_of_a_local_document_is_refused() {
 }
 
 #[test]
-fn f39_secrets_are_refused_and_counted_and_everything_else_is_written() {
+fn f39_secrets_are_refused_and_everything_else_is_written() {
     let files = files(&[("kustomization.yaml", CONTEXT), ("web.yaml", WEB)]);
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s", "namespace": "team-a"}, "data": {"p": "c2VjcmV0"}});
     let plan = planned(&files, Policy::default(), &[Change::Put(secret), Change::Put(web(3))]).unwrap();
-    assert_eq!((plan.secrets(), plan.files.len()), (1, 1));
+    assert!(matches!(plan.refused[..], [(0, Refusal::Secret(_))]), "{plan:?}");
+    assert_eq!(plan.files.len(), 1);
     assert!(!plan.refused[0].1.to_string().contains("c2VjcmV0"));
 }
 

@@ -15,5 +15,5 @@
 mod claims;
 mod event;
 
-pub use claims::{Authorship, Claims};
-pub use event::{AuditEvent, AuditEvents, Claim, Strength};
+pub(crate) use claims::{Authorship, Claims};
+pub(crate) use event::{AuditEvent, AuditEvents, Claim, Strength};

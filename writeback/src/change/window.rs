@@ -7,23 +7,23 @@ use std::time::Duration;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
     /// How long after its last change.
-    pub silence: Duration,
+    pub(crate) silence: Duration,
     /// How long after its first change, even if more changes arrive.
-    pub age: Duration,
+    pub(crate) age: Duration,
     /// At which total size of its changes, in bytes.
-    pub bytes: usize,
+    pub(crate) bytes: usize,
 }
 
 impl Limits {
     /// The limits for `commit.window` of a provider. The maximum age is six times this duration.
-    pub fn new(silence: Duration, bytes: usize) -> Self {
+    pub(crate) fn new(silence: Duration, bytes: usize) -> Self {
         Self { silence, age: silence * 6, bytes }
     }
 }
 
 /// A closed window: the changes of one commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Batch<A, T, C> {
+pub(crate) struct Batch<A, T, C> {
     /// The author of the changes.
     pub author: A,
     /// The target of the changes.
@@ -42,7 +42,7 @@ struct OpenWindow<A, T, C> {
 
 /// Collects changes in at most one open window. Times are measured from any fixed point and must not decrease.
 #[derive(Debug)]
-pub struct Window<A, T, C> {
+pub(crate) struct Window<A, T, C> {
     limits: Limits,
     open: Option<OpenWindow<A, T, C>>,
 }
@@ -107,16 +107,6 @@ impl<A: PartialEq, T: PartialEq, C> Window<A, T, C> {
         self.open.take().map(|open| open.batch)
     }
 
-    /// The number of changes in the open window.
-    pub fn len(&self) -> usize {
-        self.open.as_ref().map_or(0, |open| open.batch.changes.len())
-    }
-
-    /// Whether there is no open window.
-    pub fn is_empty(&self) -> bool {
-        self.open.is_none()
-    }
-
     /// The target of the open window.
     pub fn target(&self) -> Option<&T> {
         self.open.as_ref().map(|open| &open.batch.target)
@@ -155,7 +145,7 @@ mod tests {
         assert_eq!(window.due(at(10)), None);
         assert_eq!(window.due(at(11)).unwrap().changes, [4]);
         assert_eq!(window.add(at(12), "bob", "u", 5, 100)[0].changes, [5]);
-        assert!(window.is_empty() && window.deadline().is_none());
+        assert!(window.target().is_none() && window.deadline().is_none());
     }
 
     #[test]

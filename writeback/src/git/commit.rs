@@ -12,11 +12,11 @@ use crate::spec::{failure::Failure, person::Person};
 pub(super) const NEW: &str = "refs/nsclass/new";
 
 /// The mode and contents of a file, or `None` to delete it.
-pub type NewFile = Option<(u32, Arc<[u8]>)>;
+pub(crate) type NewFile = Option<(u32, Arc<[u8]>)>;
 
 /// A commit to create.
 #[derive(Clone, Debug)]
-pub struct NewCommit {
+pub(crate) struct NewCommit {
     /// The author of the change.
     pub author: Person,
     /// The committer.
@@ -35,7 +35,7 @@ impl Repository {
     ///
     /// # Errors
     /// If git fails, for example because the disk is full. Then no commit is created.
-    pub async fn commit(&self, base: Option<&str>, commits: &[NewCommit]) -> Result<Vec<String>, GitError> {
+    pub(crate) async fn commit(&self, base: Option<&str>, commits: &[NewCommit]) -> Result<Vec<String>, GitError> {
         let marks_file = self.git_dir().join("nsclass-marks");
         let mut option = OsString::from("--export-marks=");
         option.push(&marks_file);

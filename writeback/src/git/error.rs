@@ -9,9 +9,9 @@ use crate::spec::failure::Failure;
 #[error("{}{}", .failure.sentence_for(.detail), if .detail.is_empty() { String::new() } else { format!(" ({detail})") })]
 pub struct GitError {
     /// The category.
-    pub failure: Failure,
+    pub(crate) failure: Failure,
     /// The error message of git or the operating system, redacted and shortened.
-    pub detail: String,
+    pub(crate) detail: String,
 }
 
 impl GitError {

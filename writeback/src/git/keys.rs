@@ -22,7 +22,7 @@ use crate::{
 /// A private directory with the configuration of git and the credentials of one repository. It is deleted when this
 /// value is dropped.
 #[derive(Debug)]
-pub struct Keys {
+pub(crate) struct Keys {
     dir: PathBuf,
     ssh: Option<OsString>,
 }

@@ -6,7 +6,7 @@ use nsclass_manifests::{path::FolderPath, source::EntryKind};
 
 /// A file in a commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Node {
+pub(crate) struct Node {
     /// The file mode, for example `100644`.
     pub mode: u32,
     /// The object name of its contents.
@@ -26,7 +26,7 @@ impl Node {
 
 /// The files in one folder of a commit, by their path in that folder.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Listing {
+pub(crate) struct Listing {
     /// The files.
     pub files: BTreeMap<FolderPath, Node>,
     /// Unsupported file names, with invalid bytes replaced.

@@ -124,7 +124,7 @@ impl Repository {
     ///
     /// # Errors
     /// If it cannot be deleted.
-    pub fn delete(&self) -> Result<(), GitError> {
+    pub(crate) fn delete(&self) -> Result<(), GitError> {
         match fs::remove_dir_all(self.git_dir()) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(GitError::io(&error)),
             _ => Ok(()),
@@ -132,7 +132,7 @@ impl Repository {
     }
 
     /// The size of the copy on disk, in bytes.
-    pub fn size(&self) -> u64 {
+    pub(crate) fn size(&self) -> u64 {
         size(&self.git_dir())
     }
 
@@ -140,7 +140,7 @@ impl Repository {
     ///
     /// # Errors
     /// If the commit cannot be read.
-    pub async fn list(&self, commit: &str, folder: &FolderPath) -> Result<Listing, GitError> {
+    pub(crate) async fn list(&self, commit: &str, folder: &FolderPath) -> Result<Listing, GitError> {
         let mut args: Vec<OsString> = ["ls-tree", "-r", "-z", "--full-tree", commit].map(OsString::from).into();
         if !folder.is_root() {
             args.extend(["--".into(), folder.as_str().into()]);
@@ -153,7 +153,7 @@ impl Repository {
     ///
     /// # Errors
     /// If git fails or takes too long. Problems in the folder are findings, not errors.
-    pub async fn read<T: Send + 'static>(
+    pub(crate) async fn read<T: Send + 'static>(
         &self,
         listing: Arc<Listing>,
         read: impl FnOnce(&GitSource) -> T + Send + 'static,

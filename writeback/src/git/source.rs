@@ -17,7 +17,7 @@ use super::Listing;
 
 /// The files of a commit. Their contents come from `git cat-file --batch`.
 #[derive(Debug)]
-pub struct GitSource {
+pub(crate) struct GitSource {
     listing: Arc<Listing>,
     directories: BTreeMap<FolderPath, BTreeMap<String, EntryKind>>,
     objects: Mutex<ObjectReader>,

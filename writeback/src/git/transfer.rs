@@ -21,7 +21,7 @@ const DEPTH: &str = "--depth=64";
 
 /// The tips of branches on the server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tips {
+pub(crate) struct Tips {
     /// The tip of the requested branch, if it exists.
     pub branch: Option<String>,
     /// The tip of the default branch or of the base branch, if it exists.
@@ -42,7 +42,7 @@ impl Repository {
     ///
     /// # Errors
     /// If the server cannot be read.
-    pub async fn tips(&self, remote: &Remote, branch: &str, head: &str) -> Result<Tips, GitError> {
+    pub(crate) async fn tips(&self, remote: &Remote, branch: &str, head: &str) -> Result<Tips, GitError> {
         let name = format!("refs/heads/{branch}");
         let args = ["ls-remote", "--quiet", "--", remote.url.as_str(), &name, head].map(OsString::from);
         let ended = self.run(Some(remote), args.into(), Vec::new(), self.budget.transfer).await?;
@@ -101,7 +101,7 @@ impl Repository {
     ///
     /// # Errors
     /// If git cannot be run.
-    pub async fn kept_tip(&self) -> Result<Option<String>, GitError> {
+    pub(crate) async fn kept_tip(&self) -> Result<Option<String>, GitError> {
         let args = ["rev-parse", "--quiet", "--verify", TIP].map(OsString::from);
         let ended = self.try_run(None, args.into(), Vec::new(), self.budget.local).await?;
         let tip = String::from_utf8_lossy(&ended.stdout).trim().to_owned();
@@ -112,7 +112,7 @@ impl Repository {
     ///
     /// # Errors
     /// If git fails.
-    pub async fn keep_tip(&self, tip: &str) -> Result<(), GitError> {
+    pub(crate) async fn keep_tip(&self, tip: &str) -> Result<(), GitError> {
         let args = ["update-ref", TIP, tip].map(OsString::from);
         self.run(None, args.into(), Vec::new(), self.budget.local).await.map(drop)
     }
@@ -121,7 +121,7 @@ impl Repository {
     ///
     /// # Errors
     /// If git cannot be run.
-    pub async fn descends(&self, old: &str, new: &str) -> Result<bool, GitError> {
+    pub(crate) async fn descends(&self, old: &str, new: &str) -> Result<bool, GitError> {
         let args = ["merge-base", "--is-ancestor", old, new].map(OsString::from);
         let ended = self.try_run(None, args.into(), Vec::new(), self.budget.local).await?;
         Ok(ended.success)

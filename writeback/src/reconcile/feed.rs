@@ -21,7 +21,7 @@ use super::{objects::Cache, parts::WriteBack};
 ///
 /// # Errors
 /// If the watch stream ends unexpectedly.
-pub async fn feed<K>(
+pub(crate) async fn feed<K>(
     parts: Arc<WriteBack>,
     client: Client,
     scope: Option<ScopeHandle>,

@@ -18,7 +18,7 @@ use serde_json::json;
 
 /// The cached objects of all four kinds.
 #[derive(Debug, Default)]
-pub struct Objects {
+pub(crate) struct Objects {
     /// The repositories.
     pub providers: Cache<GitProvider>,
     /// The folders.
@@ -34,7 +34,7 @@ const MAX_BYTES: usize = 64 << 10;
 
 /// The cached objects of one kind.
 #[derive(Debug)]
-pub struct Cache<K>(Mutex<Maps<K>>);
+pub(crate) struct Cache<K>(Mutex<Maps<K>>);
 
 /// Objects by namespace and name.
 type Map<K> = BTreeMap<(String, String), Arc<K>>;

@@ -17,7 +17,7 @@ use crate::{branch::Workers, report::latest::LatestReports};
 const MAX_CONCURRENT_CHECKS: usize = 8;
 
 /// The shared state.
-pub struct WriteBack {
+pub(crate) struct WriteBack {
     /// What the surrounding process provides.
     pub process: Process,
     /// The objects of the write-back kinds.
@@ -37,7 +37,7 @@ pub struct WriteBack {
 
 /// Whether the first list of each write-back kind is complete.
 #[derive(Debug, Default)]
-pub struct Listed {
+pub(crate) struct Listed {
     /// `GitProvider`.
     pub providers: Latch,
     /// `GitTarget`.

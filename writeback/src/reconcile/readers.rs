@@ -26,14 +26,14 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The cached access checks.
 #[derive(Debug, Default)]
-pub struct Readers {
+pub(crate) struct Readers {
     answers: HashMap<Question, (May, Instant)>,
     /// The checks in progress.
     asking: HashSet<Question>,
 }
 
 /// The cached answers for one reconcile. Records which ones are used.
-pub struct Answers<'a> {
+pub(crate) struct Answers<'a> {
     readers: &'a Readers,
     used: RefCell<HashSet<Question>>,
 }
@@ -90,7 +90,7 @@ impl Access for Answers<'_> {
 ///
 /// # Errors
 /// If one of the reviews fails. Then the access is unknown.
-pub async fn ask(client: Client, question: &Question) -> Result<May, String> {
+pub(crate) async fn ask(client: Client, question: &Question) -> Result<May, String> {
     let reviews: Api<SubjectAccessReview> = Api::all(client);
     let ask = async |verb: &'static str| {
         let review = SubjectAccessReview { spec: question.review(verb), ..SubjectAccessReview::default() };

@@ -16,7 +16,7 @@ use crate::{
 
 /// The latest reports. Each change wakes the reconciler.
 #[derive(Debug, Default)]
-pub struct LatestReports {
+pub(crate) struct LatestReports {
     latest: Mutex<Latest>,
     wake: Notify,
 }

@@ -36,7 +36,7 @@ const PENDING_BYTES: usize = 64 << 20;
 ///
 /// # Errors
 /// If the port for the audit webhook cannot be opened, or its token cannot be read.
-pub async fn set_up(
+pub(crate) async fn set_up(
     process: Process,
     tasks: &mut Supervisor,
     shutdown: &CancellationToken,

@@ -11,7 +11,7 @@ const METADATA_V6: [Ipv6Addr; 2] =
     [Ipv6Addr::new(0xfd00, 0xec2, 0, 0, 0, 0, 0, 0x254), Ipv6Addr::new(0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254)];
 
 /// Whether an address is a loopback, link-local or cloud metadata address, also if it is embedded in an IPv6 address.
-pub fn is_local(address: IpAddr) -> bool {
+pub(crate) fn is_local(address: IpAddr) -> bool {
     match address {
         // On Linux, 0.0.0.0/8 reaches the machine itself or nothing.
         IpAddr::V4(v4) => v4.is_loopback() || v4.is_link_local() || v4.octets()[0] == 0 || METADATA.contains(&v4),
@@ -38,7 +38,7 @@ fn embedded(v6: Ipv6Addr) -> Option<Ipv4Addr> {
 
 /// Whether C libraries parse a host name as an IPv4 address in an unusual notation, such as `127.1`, `0x7f.0.0.1` or
 /// `2130706433`. Programs interpret these differently.
-pub fn is_unusual_ipv4(host: &str) -> bool {
+pub(crate) fn is_unusual_ipv4(host: &str) -> bool {
     let last = host.rsplit('.').next().unwrap_or_default();
     let hex = last.strip_prefix("0x").or_else(|| last.strip_prefix("0X"));
     let is_number = match hex {

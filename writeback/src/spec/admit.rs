@@ -8,7 +8,7 @@ use nsclass_shared::api::GitTarget;
 ///
 /// # Errors
 /// If they may not.
-pub fn check(target: &GitTarget, rule_namespace: Option<&str>) -> Result<(), Fault> {
+pub(crate) fn check(target: &GitTarget, rule_namespace: Option<&str>) -> Result<(), Fault> {
     let own = target.metadata.namespace.as_deref();
     let is_allowed = rule_namespace
         .is_none_or(|from| own == Some(from) || target.spec.allowed_namespaces.iter().any(|allowed| allowed == from));

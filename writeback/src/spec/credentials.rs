@@ -23,9 +23,9 @@ pub struct Credentials {
 #[derive(Clone, PartialEq, Eq)]
 pub struct SshIdentity {
     /// The private key, without a passphrase, with a final newline.
-    pub key: String,
+    pub(crate) key: String,
     /// The contents of `known_hosts`.
-    pub known_hosts: String,
+    pub(crate) known_hosts: String,
 }
 
 /// Why a Secret is invalid. The messages never contain its values.
@@ -76,7 +76,10 @@ impl Credentials {
     ///
     /// # Errors
     /// If a key is missing or invalid.
-    pub fn read(transport: Transport, data: Option<&BTreeMap<String, Vec<u8>>>) -> Result<Self, CredentialsError> {
+    pub(crate) fn read(
+        transport: Transport,
+        data: Option<&BTreeMap<String, Vec<u8>>>,
+    ) -> Result<Self, CredentialsError> {
         let Some(data) = data else {
             return if transport == Transport::Ssh { Err(CredentialsError::NoSecret) } else { Ok(Self::default()) };
         };
@@ -119,7 +122,7 @@ impl Credentials {
     }
 
     /// All values that must never be shown.
-    pub fn secrets(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn secrets(&self) -> impl Iterator<Item = &str> {
         let basic = self.basic.iter().map(|(_, password)| password.as_str());
         let key = self.ssh.iter().map(|identity| identity.key.as_str());
         basic.chain(self.bearer.as_deref()).chain(key)

@@ -204,7 +204,7 @@ impl Failure {
 
 /// The server's answer to a push, from the output of `git push --porcelain`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum PushAnswer {
+pub(crate) enum PushAnswer {
     /// The server accepted the push.
     Accepted,
     /// The branch has new commits. Fetch them and try again.

@@ -138,7 +138,7 @@ pub struct Fault {
 
 impl Fault {
     /// Creates a fault.
-    pub fn new(
+    pub(crate) fn new(
         reason: Reason,
         field: impl Into<String>,
         message: impl Into<String>,

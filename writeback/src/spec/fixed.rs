@@ -4,7 +4,7 @@ use super::fault::{Fault, Reason};
 
 /// Checks that all rules of a target select only the namespace of its `Fixed` context. `rules` are their names and
 /// namespaces; a cluster rule has no namespace. The fault names the first conflicting rule.
-pub fn check<'a>(namespace: &str, rules: impl IntoIterator<Item = (&'a str, Option<&'a str>)>) -> Option<Fault> {
+pub(crate) fn check<'a>(namespace: &str, rules: impl IntoIterator<Item = (&'a str, Option<&'a str>)>) -> Option<Fault> {
     let (rule, selects) = rules.into_iter().find(|(_, selects)| *selects != Some(namespace))?;
     let what = match selects {
         Some(other) => format!("is {namespace}, but WatchRule {rule} selects namespace {other}"),

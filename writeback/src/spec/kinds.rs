@@ -24,13 +24,13 @@ use nsclass_shared::{
 };
 
 /// The maximum number of kinds in a rule. Each needs its own watch.
-pub const MAX_KINDS: usize = 64;
+pub(crate) const MAX_KINDS: usize = 64;
 /// The maximum number of pairs of group and resource to check. The CRD schema allows 16 × 16 pairs in each of 32
 /// entries.
 const MAX_PAIRS: usize = 32 * 16 * 16;
 
 /// The distinct kinds in a rule, in a stable order.
-pub fn named(entries: &[KindRule]) -> BTreeSet<GroupResource> {
+pub(crate) fn named(entries: &[KindRule]) -> BTreeSet<GroupResource> {
     entries.iter().flat_map(of_entry).collect()
 }
 
@@ -50,7 +50,7 @@ pub fn selected(entries: &[KindRule], served: &dyn Kinds<GroupResource>) -> BTre
 }
 
 /// The kinds in one entry: each resource in each group.
-pub fn of_entry(entry: &KindRule) -> impl Iterator<Item = GroupResource> {
+pub(crate) fn of_entry(entry: &KindRule) -> impl Iterator<Item = GroupResource> {
     entry.api_groups.iter().flat_map(|group| {
         entry.resources.iter().map(|resource| GroupResource { group: group.clone(), resource: resource.clone() })
     })

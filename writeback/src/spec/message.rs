@@ -6,7 +6,7 @@ use super::fault::{Fault, Reason};
 
 /// The changes in a commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Contents {
+pub(crate) enum Contents {
     /// One change of one object.
     One {
         /// The change.
@@ -22,7 +22,7 @@ pub enum Contents {
 
 /// The change of an object's document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Operation {
+pub(crate) enum Operation {
     /// The document is created.
     Create,
     /// The document is changed.
@@ -101,7 +101,7 @@ impl MessageTemplate {
     }
 
     /// Fills in the placeholders.
-    pub fn render(&self, contents: &Contents, target: &str, author: &str) -> String {
+    pub(crate) fn render(&self, contents: &Contents, target: &str, author: &str) -> String {
         let mut message = String::new();
         for piece in &self.0 {
             match piece {
@@ -135,7 +135,7 @@ impl MessageTemplate {
 }
 
 /// The default message, for providers without a template.
-pub fn default_message(contents: &Contents, target: &str, author: &str) -> String {
+pub(crate) fn default_message(contents: &Contents, target: &str, author: &str) -> String {
     let target = one_line(target);
     let author = one_line(author);
     match contents {

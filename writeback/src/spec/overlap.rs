@@ -9,7 +9,7 @@ use super::{
 
 /// The folder that a target uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Claim {
+pub(crate) struct Claim {
     /// The target, as `namespace/name`.
     pub target: String,
     /// When the target was created.
@@ -36,7 +36,7 @@ impl Claim {
 
 /// Returns the fault of each claim, in the same order. A claim that overlaps with an accepted older one is refused. A
 /// refused claim does not block others.
-pub fn conflicts(claims: &[Claim]) -> Vec<Option<Fault>> {
+pub(crate) fn conflicts(claims: &[Claim]) -> Vec<Option<Fault>> {
     let mut order: Vec<usize> = (0..claims.len()).collect();
     order.sort_by(|a, b| {
         if claims[*a].precedes(&claims[*b]) { std::cmp::Ordering::Less } else { std::cmp::Ordering::Greater }

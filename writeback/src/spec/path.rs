@@ -53,7 +53,7 @@ fn is_invisible(c: char) -> bool {
 }
 
 /// Whether two folders are the same, or one contains the other (F53).
-pub fn overlap(one: &str, other: &str) -> bool {
+pub(crate) fn overlap(one: &str, other: &str) -> bool {
     let within = |inner: &str, outer: &str| {
         outer == "." || inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     };

@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// The name in a commit if the author is not known with certainty.
-pub const UNKNOWN: &str = "unknown";
+pub(crate) const UNKNOWN: &str = "unknown";
 /// The maximum length of a name in bytes. The API server has no limit.
 const MAX_LENGTH: usize = 128;
 
@@ -24,7 +24,7 @@ impl Person {
 
     /// Creates a person from a user name of the API server. If it is an email address, it is used as such. Otherwise
     /// the person gets an address at `users.invalid`.
-    pub fn of_user(user: &str) -> Self {
+    pub(crate) fn of_user(user: &str) -> Self {
         let is_address = user.split_once('@').is_some_and(|(left, right)| {
             !left.is_empty() && !right.is_empty() && !right.contains('@') && safe(user) == user && !user.contains(' ')
         });
@@ -37,18 +37,8 @@ impl Person {
     }
 
     /// The person for an unknown author.
-    pub fn unknown() -> Self {
+    pub(crate) fn unknown() -> Self {
         Self::of_user(UNKNOWN)
-    }
-
-    /// The name.
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// The email address.
-    pub fn email(&self) -> &str {
-        &self.email
     }
 }
 
@@ -104,11 +94,11 @@ mod tests {
         #[test]
         fn f52_no_user_name_can_end_the_header_or_start_another(user in "(\\PC|[\\x00-\\x1f<>@.:,]){0,200}") {
             for person in [Person::of_user(&user), Person::new(&user, &user)] {
-                for part in [person.name(), person.email()] {
+                for part in [&person.name, &person.email] {
                     prop_assert!(!part.is_empty() && part.len() <= 300);
                     prop_assert!(!part.chars().any(|c| c.is_control() || c == '<' || c == '>'), "{part:?}");
                 }
-                prop_assert!(!person.email().contains(char::is_whitespace));
+                prop_assert!(!person.email.contains(char::is_whitespace));
             }
         }
     }

@@ -11,7 +11,7 @@ const WITHHELD: &str = "(not shown because it contains a secret)";
 
 /// Returns `text` without `secrets`, user information in URLs and control characters, on one line of at most 400 bytes.
 /// Also removes each line of a secret, and its percent-encoded form.
-pub fn redact<'s>(text: &str, secrets: impl IntoIterator<Item = &'s str>) -> String {
+pub(crate) fn redact<'s>(text: &str, secrets: impl IntoIterator<Item = &'s str>) -> String {
     let mut needles: Vec<String> = secrets
         .into_iter()
         .flat_map(|secret| std::iter::once(secret).chain(secret.lines()))
@@ -71,7 +71,7 @@ fn shorten(mut line: String) -> String {
 }
 
 /// Percent-encodes a text for the user information of a URL: everything except letters, digits and `-._~`.
-pub fn percent_encoded(text: &str) -> String {
+pub(crate) fn percent_encoded(text: &str) -> String {
     const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     utf8_percent_encode(text, ENCODED).to_string()
 }

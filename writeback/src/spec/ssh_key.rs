@@ -8,7 +8,7 @@ use base64::{
 
 /// The result of [`kind`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
     /// A private key without a passphrase.
     Plain,
     /// A private key with a passphrase.
@@ -22,7 +22,7 @@ pub enum Kind {
 const MAGIC: &[u8] = b"openssh-key-v1\0";
 
 /// Reads the PEM label and, for the OpenSSH format, the cipher name.
-pub fn kind(text: &str) -> Kind {
+pub(crate) fn kind(text: &str) -> Kind {
     let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let Some(label) = lines.next().and_then(|line| line.strip_prefix("-----BEGIN ")?.strip_suffix("-----")) else {
         return Kind::NoKey;

@@ -5,10 +5,10 @@ mod provider;
 mod rule;
 mod target;
 
-pub use provider::provider;
+pub(crate) use provider::provider;
 pub(crate) use provider::say_whether_it_signs;
-pub use rule::{Progress, RuleCounts, rule};
-pub use target::{TargetFacts, target};
+pub(crate) use rule::{Progress, rule};
+pub(crate) use target::{TargetFacts, target};
 
 use super::{WritebackReason, fault::Fault};
 use nsclass_shared::{
@@ -18,14 +18,14 @@ use nsclass_shared::{
 };
 
 /// Conditions by type, in display order.
-pub type Conditions = Vec<(&'static str, Assessment)>;
+pub(crate) type Conditions = Vec<(&'static str, Assessment)>;
 
 /// The maximum number of faults in one message.
 const MAX_FAULTS: usize = 3;
 
 /// The overall state of an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Overall {
+pub(crate) enum Overall {
     /// The object is ready.
     Ready(Explanation),
     /// The operator is still working on it.
@@ -36,7 +36,7 @@ pub enum Overall {
 
 /// The reason and the message of a condition. The reason always comes from one of the enums of documented reasons.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Explanation {
+pub(crate) struct Explanation {
     reason: String,
     message: String,
 }

@@ -33,7 +33,7 @@ pub fn check(spec: &GitTargetSpec) -> Vec<Fault> {
 }
 
 /// Checks that the provider exists and allows the branch.
-pub fn check_provider(spec: &GitTargetSpec, provider: Option<&GitProvider>) -> Option<Fault> {
+pub(crate) fn check_provider(spec: &GitTargetSpec, provider: Option<&GitProvider>) -> Option<Fault> {
     let name = &spec.provider_ref.name;
     let Some(provider) = provider else {
         let what = format!("GitProvider {name} does not exist in this namespace");

@@ -9,7 +9,7 @@ use nsclass_shared::api::{
     GitTargetSpec, KindRule, LocalRef, TargetRef, WatchRule, WatchRuleSpec,
 };
 
-pub fn meta(namespace: &str, name: &str) -> ObjectMeta {
+pub(crate) fn meta(namespace: &str, name: &str) -> ObjectMeta {
     ObjectMeta {
         namespace: Some(namespace.to_owned()).filter(|namespace| !namespace.is_empty()),
         name: Some(name.to_owned()),
@@ -20,7 +20,7 @@ pub fn meta(namespace: &str, name: &str) -> ObjectMeta {
     }
 }
 
-pub fn provider(namespace: &str, name: &str) -> GitProvider {
+pub(crate) fn provider(namespace: &str, name: &str) -> GitProvider {
     let spec = GitProviderSpec {
         url: "https://git.example.com/team/apps.git".to_owned(),
         secret_ref: None,
@@ -33,7 +33,7 @@ pub fn provider(namespace: &str, name: &str) -> GitProvider {
     GitProvider { metadata: meta(namespace, name), spec, status: None }
 }
 
-pub fn target(namespace: &str, name: &str, branch: &str, path: &str) -> GitTarget {
+pub(crate) fn target(namespace: &str, name: &str, branch: &str, path: &str) -> GitTarget {
     let spec = GitTargetSpec {
         provider_ref: LocalRef { name: "origin".to_owned() },
         branch: BranchName(branch.to_owned()),
@@ -54,7 +54,7 @@ pub fn target(namespace: &str, name: &str, branch: &str, path: &str) -> GitTarge
     GitTarget { metadata: meta(namespace, name), spec, status: None }
 }
 
-pub fn kinds(group: &str, resources: &[&str]) -> KindRule {
+pub(crate) fn kinds(group: &str, resources: &[&str]) -> KindRule {
     KindRule {
         api_groups: vec![group.to_owned()],
         resources: resources.iter().map(|resource| (*resource).to_owned()).collect(),
@@ -62,13 +62,13 @@ pub fn kinds(group: &str, resources: &[&str]) -> KindRule {
     }
 }
 
-pub fn rule(namespace: &str, name: &str, target: (&str, &str), rules: Vec<KindRule>) -> WatchRule {
+pub(crate) fn rule(namespace: &str, name: &str, target: (&str, &str), rules: Vec<KindRule>) -> WatchRule {
     let target_ref = TargetRef { name: target.1.to_owned(), namespace: Some(target.0.to_owned()) };
     let author = Author { user: "jane".to_owned(), groups: vec![] };
     WatchRule { metadata: meta(namespace, name), spec: WatchRuleSpec { target_ref, author, rules }, status: None }
 }
 
-pub fn cluster_rule(name: &str, target: (&str, &str), rules: Vec<KindRule>) -> ClusterWatchRule {
+pub(crate) fn cluster_rule(name: &str, target: (&str, &str), rules: Vec<KindRule>) -> ClusterWatchRule {
     let target_ref = TargetRef { name: target.1.to_owned(), namespace: Some(target.0.to_owned()) };
     let author = Author { user: "jane".to_owned(), groups: vec![] };
     ClusterWatchRule {

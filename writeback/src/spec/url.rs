@@ -14,19 +14,19 @@ const FIELD: &str = "spec.url";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RepositoryUrl {
     /// The protocol.
-    pub transport: Transport,
+    pub(crate) transport: Transport,
     /// The server in lower case, with the port if the address has one. Empty for a local repository.
-    pub host: String,
+    pub(crate) host: String,
     /// The normalized path on the server: percent-decoded, without empty components and `.`, so that each repository
     /// has exactly one path.
-    pub path: String,
+    pub(crate) path: String,
     text: String,
     allow_local: bool,
 }
 
 /// The protocol of a repository address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Transport {
+pub(crate) enum Transport {
     /// HTTPS.
     Https,
     /// SSH, written as a URL or as `USER@HOST:PATH`.
@@ -70,12 +70,12 @@ impl RepositoryUrl {
     }
 
     /// The address as written in the spec, for git.
-    pub fn as_str(&self) -> &str {
+    pub(crate) fn as_str(&self) -> &str {
         &self.text
     }
 
     /// The host name or IP address of the server, without the port.
-    pub fn server(&self) -> &str {
+    pub(crate) fn server(&self) -> &str {
         match self.host.strip_prefix('[') {
             Some(address) => address.split(']').next().unwrap_or_default(),
             None => self.host.split(':').next().unwrap_or_default(),
@@ -83,19 +83,19 @@ impl RepositoryUrl {
     }
 
     /// The port of the server.
-    pub fn port(&self) -> u16 {
+    pub(crate) fn port(&self) -> u16 {
         let stated = self.host.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
         stated.unwrap_or(if self.transport == Transport::Ssh { 22 } else { 443 })
     }
 
     /// Whether the server may have this IP address. For a host name, this is checked each time it is resolved.
-    pub fn may_lead_to(&self, address: IpAddr) -> bool {
+    pub(crate) fn may_lead_to(&self, address: IpAddr) -> bool {
         self.allow_local || !is_local(address)
     }
 
     /// Identifies the repository (folders.md F53). Addresses of the same server and path are equal, whatever their
     /// protocol. Upper and lower case are equal too, because most servers ignore case.
-    pub fn repository(&self) -> String {
+    pub(crate) fn repository(&self) -> String {
         let path = self.path.to_lowercase();
         format!("{}/{}", self.server(), path.strip_suffix(".git").unwrap_or(&path))
     }

@@ -24,7 +24,7 @@ use nsclass_shared::{
 
 /// The name of a namespaced object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Name {
+pub(crate) struct Name {
     /// The namespace.
     pub namespace: String,
     /// The name.
@@ -39,7 +39,7 @@ impl fmt::Display for Name {
 
 /// Identifies a rule of either kind.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum RuleId {
+pub(crate) enum RuleId {
     /// A `WatchRule`.
     Namespaced(Name),
     /// A `ClusterWatchRule`, by name.
@@ -66,7 +66,7 @@ impl fmt::Display for RuleId {
 }
 
 /// The input: all write-back objects, and everything else that the result depends on.
-pub struct World<'a> {
+pub(crate) struct World<'a> {
     /// All `GitProvider` objects.
     pub providers: &'a [Arc<GitProvider>],
     /// The providers whose Secret is missing or invalid.
@@ -88,14 +88,14 @@ pub struct World<'a> {
 }
 
 /// Looks up what authors may read.
-pub trait Access {
+pub(crate) trait Access {
     /// Returns the result of an access check, if it is known.
     fn may(&self, question: &Question) -> May;
 }
 
 /// The result of an access check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum May {
+pub(crate) enum May {
     /// The author has access.
     Yes,
     /// The author lacks these verbs.
@@ -106,7 +106,7 @@ pub enum May {
 
 /// The result. It contains only objects in scope; all others are ignored.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Evaluation {
+pub(crate) struct Evaluation {
     /// The providers.
     pub providers: BTreeMap<Name, ProviderEvaluation>,
     /// The targets.
@@ -119,7 +119,7 @@ pub struct Evaluation {
 
 /// The result for a provider.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct ProviderEvaluation {
+pub(crate) struct ProviderEvaluation {
     /// Its faults.
     pub faults: Vec<Fault>,
     /// The number of targets that use it.
@@ -128,7 +128,7 @@ pub struct ProviderEvaluation {
 
 /// The result for a target.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct TargetEvaluation {
+pub(crate) struct TargetEvaluation {
     /// Its faults. Nothing is written unless this is empty.
     pub faults: Vec<Fault>,
     /// The rules that use it.
@@ -143,14 +143,14 @@ pub struct TargetEvaluation {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StreamId {
     /// The kind.
-    pub kind: GroupResource,
+    pub(crate) kind: GroupResource,
     /// The namespace.
-    pub namespace: Option<String>,
+    pub(crate) namespace: Option<String>,
 }
 
 /// Selects the objects of a watch that are written: those that match at least one selector.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Selection(pub Vec<Selector>);
+pub(crate) struct Selection(pub Vec<Selector>);
 
 impl Selection {
     /// Whether an object with these labels is selected.
@@ -161,7 +161,7 @@ impl Selection {
 
 /// The result for a rule.
 #[derive(Clone, Debug, PartialEq)]
-pub struct RuleEvaluation {
+pub(crate) struct RuleEvaluation {
     /// The target that it uses.
     pub target: Name,
     /// Its faults, which its author or the owner of the target has to fix. Nothing is watched unless this is empty.
@@ -174,7 +174,7 @@ pub struct RuleEvaluation {
 
 /// The state of a kind in a rule.
 #[derive(Clone, Debug, PartialEq)]
-pub enum KindState {
+pub(crate) enum KindState {
     /// The kind is watched.
     Streams(StreamId),
     /// The kind is not served yet. It is watched as soon as it is.
@@ -186,7 +186,7 @@ pub enum KindState {
 }
 
 /// Evaluates all objects.
-pub fn evaluate(world: &World<'_>) -> Evaluation {
+pub(crate) fn evaluate(world: &World<'_>) -> Evaluation {
     let mut evaluation = Evaluation::default();
     targets::judge(world, &mut evaluation);
     rules::bind(world, &mut evaluation);

@@ -27,10 +27,10 @@ const MAX_MANAGED_MAPS: usize = 25_000;
 
 /// The existing objects that a rule selects, by name. Each has the hash of what was last sent to the worker, or `None`
 /// if the object could not be written.
-pub type Alive = HashMap<String, Option<u64>>;
+pub(crate) type Alive = HashMap<String, Option<u64>>;
 
 /// The state of one watch. Of each object only a hash is kept.
-pub struct StreamListing {
+pub(crate) struct StreamListing {
     target: TargetKey,
     id: StreamId,
     resource: ApiResource,

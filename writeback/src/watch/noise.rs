@@ -4,7 +4,7 @@ use nsclass_shared::{identity::GroupResource, names::PUBLISHED_CONFIG_MAPS};
 
 /// Whether the control plane creates this object in every namespace. If it has a document in the folder, the document
 /// is kept unchanged.
-pub fn is_published(kind: &GroupResource, name: &str) -> bool {
+pub(crate) fn is_published(kind: &GroupResource, name: &str) -> bool {
     kind.group.is_empty() && kind.resource == "configmaps" && PUBLISHED_CONFIG_MAPS.contains(&name)
 }
 

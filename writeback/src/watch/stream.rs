@@ -26,7 +26,7 @@ use crate::{
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// A watch, with everything that it needs.
-pub struct Stream {
+pub(crate) struct Stream {
     /// The client for the API server.
     pub client: Client,
     /// Filters the events of namespaced kinds (scope.md S31).

@@ -16,7 +16,7 @@ const END: &str = "k8s.io/initial-events-end";
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Whether the API server can stream lists. If the test fails, returns `false`, because separate lists always work.
-pub async fn can_stream_lists(client: &Client) -> bool {
+pub(crate) async fn can_stream_lists(client: &Client) -> bool {
     let Ok(request) = Request::get(TRIAL).body(Vec::new()) else { return false };
     let is_supported = match timeout(TIMEOUT, client.request_text(request)).await {
         Ok(Ok(text)) => text.contains(END),

@@ -9,7 +9,7 @@ use super::{Claim, Strength};
 
 /// What is known about the author of a change.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Authorship {
+pub(crate) enum Authorship {
     /// This user made the change.
     Certain(Arc<str>),
     /// This user has the strongest claim so far. Use it if that is still true after the wait.
@@ -33,7 +33,7 @@ struct Best {
 
 /// The claims of recent changes, at most `capacity`. The oldest are removed first.
 #[derive(Debug)]
-pub struct Claims {
+pub(crate) struct Claims {
     best: HashMap<ClaimKey, Best>,
     order: VecDeque<ClaimKey>,
     capacity: usize,
@@ -75,16 +75,6 @@ impl Claims {
     /// The user who deleted an object.
     pub fn deleter(&self, uid: &str) -> Authorship {
         self.answer(&(uid.into(), None))
-    }
-
-    /// The number of changes with claims.
-    pub fn len(&self) -> usize {
-        self.best.len()
-    }
-
-    /// Whether there are no claims.
-    pub fn is_empty(&self) -> bool {
-        self.best.is_empty()
     }
 
     fn answer(&self, key: &ClaimKey) -> Authorship {
@@ -226,7 +216,7 @@ mod tests {
             for claim in claims {
                 small.add(claim);
             }
-            prop_assert!(small.len() <= 2);
+            prop_assert!(small.best.len() <= 2);
         }
     }
 }

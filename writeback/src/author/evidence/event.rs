@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 
 /// The request body of an audit webhook: an `EventList` of `audit.k8s.io/v1`. Only the metadata of objects is parsed.
 #[derive(Deserialize, Debug, Default)]
-pub struct AuditEvents {
+pub(crate) struct AuditEvents {
     /// The events.
     #[serde(default)]
     pub items: Vec<AuditEvent>,
@@ -15,7 +15,7 @@ pub struct AuditEvents {
 /// The fields of an audit event that identify the author and the change.
 #[derive(Deserialize, Debug, Default)]
 #[serde(rename_all = "camelCase", default)]
-pub struct AuditEvent {
+pub(crate) struct AuditEvent {
     stage: String,
     verb: String,
     #[serde(rename = "requestURI")]
@@ -80,7 +80,7 @@ struct Details {
 
 /// How strong a claim is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Strength {
+pub(crate) enum Strength {
     /// The response had this version, but the request may not have changed anything.
     Possible,
     /// A field was set in the second of the request or later, by this or another request.
@@ -91,7 +91,7 @@ pub enum Strength {
 
 /// An indication that a user changed an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Claim {
+pub(crate) struct Claim {
     /// The UID of the object.
     pub uid: Arc<str>,
     /// The resourceVersion after the change, or `None` for a deletion.

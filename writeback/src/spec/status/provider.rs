@@ -4,7 +4,7 @@ use nsclass_shared::api::{Assessment, conditions};
 
 /// The conditions of a `GitProvider`. `reachable` is the result of the last access to its repository. There is none
 /// without a target.
-pub fn provider(faults: &[Fault], targets: usize, reachable: Option<&Assessment>) -> Conditions {
+pub(crate) fn provider(faults: &[Fault], targets: usize, reachable: Option<&Assessment>) -> Conditions {
     if let Some(explanation) = Explanation::of_faults(faults) {
         let mut conditions = vec![(conditions::VALIDATED, explanation.clone().with_status(Some(false)))];
         conditions.extend(Overall::Stalled(explanation).conditions());

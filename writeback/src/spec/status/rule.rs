@@ -8,7 +8,7 @@ use nsclass_shared::api::conditions;
 
 /// The progress of a watch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Progress {
+pub(crate) enum Progress {
     /// The first list is not complete yet.
     Listing,
     /// The first list is complete, and changes are watched.
@@ -19,7 +19,7 @@ pub enum Progress {
 
 /// The number of kinds in a rule.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RuleCounts {
+pub(crate) struct RuleCounts {
     /// All kinds in the rule.
     pub kinds: usize,
     /// The kinds that are watched and whose first list is complete.
@@ -27,7 +27,7 @@ pub struct RuleCounts {
 }
 
 /// The conditions of a rule.
-pub fn rule(rule: &RuleEvaluation, progress: impl Fn(&StreamId) -> Progress) -> (RuleCounts, Conditions) {
+pub(crate) fn rule(rule: &RuleEvaluation, progress: impl Fn(&StreamId) -> Progress) -> (RuleCounts, Conditions) {
     let counts = RuleCounts { kinds: rule.kinds.len(), streaming: 0 };
     if let Some(explanation) = Explanation::of_faults(&rule.faults) {
         let mut conditions = vec![

@@ -7,7 +7,7 @@ use nsclass_shared::api::{Assessment, conditions};
 
 /// The latest report of the worker about a target.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TargetFacts {
+pub(crate) struct TargetFacts {
     /// Whether the folder is valid.
     pub repository_valid: Assessment,
     /// Whether all live objects are pushed.
@@ -15,7 +15,7 @@ pub struct TargetFacts {
 }
 
 /// The conditions of a `GitTarget`.
-pub fn target(
+pub(crate) fn target(
     evaluation: &TargetEvaluation,
     progress: impl Fn(&StreamId) -> Progress,
     facts: Option<&TargetFacts>,

@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use super::*;
+use super::{rule::RuleCounts, *};
 use crate::spec::{
     fault::Reason,
     world::{KindState, Name, RuleEvaluation, RuleId, Selection, StreamId, TargetEvaluation},
