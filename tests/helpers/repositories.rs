@@ -374,7 +374,6 @@ impl Live {
             objects,
             unselected: vec![],
             refused: vec![],
-            deleted: vec![],
             streamed: vec![streamed],
             basis: None,
         })

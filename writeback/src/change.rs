@@ -170,8 +170,6 @@ pub struct Resync {
     pub unselected: Vec<LiveId>,
     /// Objects that exist but cannot be written. Their documents are kept unchanged.
     pub refused: Vec<(LiveId, Unfit)>,
-    /// Objects that existed before and are missing now. The agreed state decides whether their documents go (F50).
-    pub deleted: Vec<LiveId>,
     /// The kinds and namespaces for which `objects` is complete. Only their documents may be deleted.
     pub streamed: Vec<Streamed>,
     /// Where and how they were listed, if that is known.

@@ -19,7 +19,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use self::{listing::Alive, stream::Stream};
+use self::stream::Stream;
 use crate::{
     branch::Worker,
     change::{Basis, TargetKey},
@@ -52,8 +52,8 @@ pub(crate) struct Streams {
     broken: IntCounter,
     has_initial_events: bool,
     running: BTreeMap<Key, Running>,
-    /// The existing objects from the last watch of each key, once it has ended.
-    alive: BTreeMap<Key, oneshot::Receiver<Alive>>,
+    /// Completes when the last watch of each key has ended.
+    ends: BTreeMap<Key, oneshot::Receiver<()>>,
     tasks: JoinSet<()>,
 }
 
@@ -74,10 +74,10 @@ impl Streams {
         has_initial_events: bool,
     ) -> Self {
         let running = BTreeMap::new();
-        let alive = BTreeMap::new();
+        let ends = BTreeMap::new();
         let tasks = JoinSet::new();
         let client = with_managed_fields(client);
-        Self { client, scope, reports, kinds, broken, has_initial_events, running, alive, tasks }
+        Self { client, scope, reports, kinds, broken, has_initial_events, running, ends, tasks }
     }
 
     /// The number of running watches.
@@ -86,10 +86,9 @@ impl Streams {
     }
 
     /// Starts and stops watches so that they match `wanted`. A changed watch ends before the new one starts, so that no
-    /// late event follows the new list. While a target exists, a new watch knows the objects of the previous one and
-    /// therefore notices what was deleted in between.
+    /// late event follows the new list.
     pub fn update(&mut self, wanted: &BTreeMap<Key, Wanted>, targets: &HashSet<TargetKey>) {
-        self.alive.retain(|(target, _), _| targets.contains(target));
+        self.ends.retain(|(target, _), _| targets.contains(target));
 
         // A watch that ended because its kind was not served is started again below if it is still wanted.
         while let Some(ended) = self.tasks.try_join_next() {
@@ -125,8 +124,8 @@ impl Streams {
     }
 
     fn start(&mut self, key: &Key, wanted: Wanted) -> Running {
-        let (alive_sender, alive_receiver) = oneshot::channel();
-        let previous_watch = self.alive.insert(key.clone(), alive_receiver);
+        let (end_sender, end_receiver) = oneshot::channel();
+        let previous_watch = self.ends.insert(key.clone(), end_receiver);
 
         let stop = CancellationToken::new();
         let stream = Stream {
@@ -145,14 +144,13 @@ impl Streams {
         };
 
         let task = self.tasks.spawn(async move {
-            let alive = match previous_watch {
-                // This also returns if the previous watch panicked.
-                Some(previous_watch) => previous_watch.await.unwrap_or_default(),
-                None => Alive::default(),
-            };
-            let alive = stream.run(alive).await;
+            if let Some(previous_watch) = previous_watch {
+                // This fails if the previous watch panicked, which is an end too.
+                let _ = previous_watch.await;
+            }
+            stream.run().await;
             // This fails if the target was deleted, which is fine.
-            let _ = alive_sender.send(alive);
+            let _ = end_sender.send(());
         });
         Running { wanted, stop, task }
     }

@@ -27,7 +27,7 @@ const MAX_MANAGED_MAPS: usize = 25_000;
 
 /// The existing objects that a rule selects, by name. Each has the hash of what was last sent to the worker, or `None`
 /// if the object could not be written.
-pub(crate) type Alive = HashMap<String, Option<u64>>;
+type Alive = HashMap<String, Option<u64>>;
 
 /// The state of one watch. Of each object only a hash is kept.
 pub(crate) struct StreamListing {
@@ -56,8 +56,9 @@ struct List {
 }
 
 impl StreamListing {
-    /// Creates the state before the first event. `alive` is what a previous watch of the same objects returned.
-    pub fn new(target: TargetKey, id: StreamId, resource: ApiResource, basis: Arc<Basis>, alive: Alive) -> Self {
+    /// Creates the state before the first event.
+    pub fn new(target: TargetKey, id: StreamId, resource: ApiResource, basis: Arc<Basis>) -> Self {
+        let alive = Alive::default();
         let list = List::default();
         let listed = Arc::default();
         let key = RandomState::new();
@@ -80,11 +81,6 @@ impl StreamListing {
     /// deleted ones.
     pub fn is_complete(&self) -> bool {
         self.list.count >= self.listed.load(Relaxed)
-    }
-
-    /// The existing objects, for the next watch of the same objects.
-    pub fn into_alive(self) -> Alive {
-        self.alive
     }
 
     /// Handles an event and returns the message for the worker, if any. There is no message for an incomplete list
@@ -139,7 +135,6 @@ impl StreamListing {
         let name = object.name_any();
         let id = self.live_id(&name);
         if !self.picks(object) {
-            self.alive.remove(&name);
             self.list.unselected.push(id);
             return;
         }
@@ -159,11 +154,9 @@ impl StreamListing {
 
     fn resync(&mut self) -> Resync {
         let List { alive, objects, unselected, refused, .. } = std::mem::take(&mut self.list);
-        let before = std::mem::replace(&mut self.alive, alive);
-        let deleted = before.keys().filter(|name| !self.alive.contains_key(*name)).map(|name| self.live_id(name));
+        self.alive = alive;
         Resync {
             target: self.target.clone(),
-            deleted: deleted.collect(),
             objects,
             unselected,
             refused,
@@ -181,7 +174,6 @@ impl StreamListing {
             unselected,
             objects: vec![],
             refused: vec![],
-            deleted: vec![],
             streamed: vec![],
             basis: Some(self.basis.clone()),
         })

@@ -14,7 +14,7 @@ use nsclass_shared::runtime::{
 use prometheus::IntCounter;
 use tokio_util::sync::CancellationToken;
 
-use super::listing::{Alive, StreamListing};
+use super::listing::StreamListing;
 use crate::{
     branch::{Message, Worker},
     change::{Basis, Streamed, TargetKey},
@@ -54,15 +54,13 @@ pub(crate) struct Stream {
 }
 
 impl Stream {
-    /// Runs until the watch is stopped or the kind is no longer served. `alive` are the existing objects from a
-    /// previous watch. Returns them for the next one.
-    pub async fn run(self, alive: Alive) -> Alive {
+    /// Runs until the watch is stopped or the kind is no longer served.
+    pub async fn run(self) {
         let target = self.target.clone();
         let id = self.id.clone();
         let resource = self.resource.clone();
-        let mut listing = StreamListing::new(target, id, resource, self.basis.clone(), alive);
+        let mut listing = StreamListing::new(target, id, resource, self.basis.clone());
         self.follow(&mut listing).await;
-        listing.into_alive()
     }
 
     async fn follow(&self, listing: &mut StreamListing) {

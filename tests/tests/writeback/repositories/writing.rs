@@ -184,8 +184,9 @@ async fn f50_a_resync_removes_deleted_objects_and_keeps_refused_ones() -> Result
     let stage = Stage::start(local(&origin)?, &live, Wanted::default()).await?;
     stage.report("pushed", |report| report.synced.reason.as_str() == "Pushed").await?;
     let Message::Resync(nothing) = Live::default().resync() else { unreachable!("it is a set") };
-    let (deleted, refused) = (vec![id("configmaps", "two")], vec![(id("configmaps", "one"), Unfit::Large)]);
-    stage.worker.send(Message::Resync(Resync { deleted, refused, ..nothing })).await?;
+    // The list lacks `two`, so it was deleted.
+    let refused = vec![(id("configmaps", "one"), Unfit::Large)];
+    stage.worker.send(Message::Resync(Resync { refused, ..nothing })).await?;
     let report = stage.report("one is refused", |report| report.refused.count == 1).await?;
     let refused = &report.refused.first[0];
     ensure!(refused.object == "configmaps team-a/one" && refused.message.contains("more than 16 MiB"), "{refused:?}");

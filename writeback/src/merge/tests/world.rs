@@ -85,7 +85,6 @@ pub(super) fn list(sample: &Value, objects: &[Value]) -> Resync {
         objects: objects.iter().map(|object| (id(object), Arc::new(object.clone()))).collect(),
         unselected: vec![],
         refused: vec![],
-        deleted: vec![],
         streamed: vec![Streamed { group, resource, namespace }],
         basis: None,
     }

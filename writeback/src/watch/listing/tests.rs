@@ -15,11 +15,8 @@ fn listing(selector: &Value) -> StreamListing {
     };
     let selector = Selector::compile(&serde_json::from_value(selector.clone()).unwrap()).unwrap();
     let target = TargetKey { namespace: "pay".into(), name: "prod".into() };
-    StreamListing::new(target, id, resource, basis(selector), Alive::default())
-}
-
-fn basis(selector: Selector) -> Arc<Basis> {
-    Arc::new(Basis { namespace_uid: None, selection: Selection(vec![selector]) })
+    let basis = Basis { namespace_uid: None, selection: Selection(vec![selector]) };
+    StreamListing::new(target, id, resource, Arc::new(basis))
 }
 
 /// Lists these objects and returns the message to the worker as text.
@@ -54,7 +51,6 @@ fn describe(message: Option<Message>) -> String {
                 ("resync", objects),
                 (" unselected", resync.unselected),
                 (" refused", resync.refused.into_iter().map(|(id, _)| id).collect()),
-                (" deleted", resync.deleted),
             ];
             let said =
                 sets.into_iter().filter(|(what, ids)| *what == "resync" || !ids.is_empty()).map(|(what, ids)| {
@@ -80,21 +76,11 @@ fn f50_an_incomplete_list_sends_no_message() {
 }
 
 #[test]
-fn f50_an_object_that_is_missing_in_a_complete_list_is_deleted_also_after_a_new_watch() {
-    let mut listing = listing(&json!({}));
-    let [a, b, c, d] = ["a", "b", "c", "d"].map(|name| map(name, "1", "x", "1"));
-    assert_eq!(list(&mut listing, &[a.clone(), b.clone()]), "resync [a b]");
-    listing.take(Event::Apply(c.clone()));
-    // An incomplete list deletes nothing.
-    listing.take(Event::Init);
-    assert_eq!(list(&mut listing, &[a.clone(), c.clone()]), "resync [a c] deleted [b]");
-    assert_eq!(list(&mut listing, &[a.clone(), c.clone()]), "resync [a c]");
-    // The next watch has another selector. Objects that it does not select still exist.
-    let selector = Selector::compile(&serde_json::from_value(json!({ "matchLabels": { "tier": "y" } })).unwrap());
-    let StreamListing { target, id, resource, alive, .. } = listing;
-    let mut next = StreamListing::new(target, id, resource, basis(selector.unwrap()), alive);
-    assert_eq!(list(&mut next, &[a, d]), "resync [] unselected [a d] deleted [c]");
-    assert_eq!(list(&mut next, &[]), "resync []");
+fn f50_a_list_names_the_objects_that_exist_but_are_not_selected() {
+    let mut listing = listing(&json!({ "matchLabels": { "tier": "y" } }));
+    let objects = [map("a", "1", "x", "1"), map("b", "1", "y", "1")];
+    assert_eq!(list(&mut listing, &objects), "resync [b] unselected [a]");
+    assert_eq!(list(&mut listing, &[]), "resync []");
 }
 
 #[test]
@@ -119,7 +105,7 @@ fn bad21_objects_beyond_the_memory_limit_of_a_list_are_refused_by_name() {
     let first = list(&mut listing, &[large("a"), large("b"), large("c"), small.clone()]);
     assert_eq!(first, "resync [a d] refused [b c]");
     // A refused object still exists, and its deletion is noticed.
-    assert_eq!(list(&mut listing, &[large("a"), large("b"), small]), "resync [a d] refused [b] deleted [c]");
+    assert_eq!(list(&mut listing, &[large("a"), large("b"), small]), "resync [a d] refused [b]");
     assert_eq!(describe(listing.take(Event::Delete(large("b")))), "delete b at 1");
 }
 
