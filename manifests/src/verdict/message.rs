@@ -30,11 +30,7 @@ pub(super) fn summary(judged: bool, refusals: &[Finding]) -> String {
     let mut text = first.to_string();
     let room = SUMMARY_BYTES - more.len();
     if text.len() > room {
-        let mut end = room - '…'.len_utf8();
-        while !text.is_char_boundary(end) {
-            end -= 1;
-        }
-        text.truncate(end);
+        text.truncate(text.floor_char_boundary(room - '…'.len_utf8()));
         text.push('…');
     }
     text + &more

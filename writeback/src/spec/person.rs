@@ -54,11 +54,7 @@ fn safe(text: &str) -> String {
     let kept = text.chars().map(|c| if c.is_control() || c.is_whitespace() { ' ' } else { c });
     let kept: String = kept.filter(|c| !matches!(c, '<' | '>') && !is_invisible(*c)).collect();
     let mut line = kept.split(' ').filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
-    let mut end = line.len().min(MAX_LENGTH);
-    while !line.is_char_boundary(end) {
-        end -= 1;
-    }
-    line.truncate(end);
+    line.truncate(line.floor_char_boundary(MAX_LENGTH));
     line.trim_matches(|c: char| " .,:;\"\\'".contains(c)).to_owned()
 }
 
