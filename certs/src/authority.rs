@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// How long before its creation a certificate becomes valid, because clocks differ.
-pub const BACKDATE: SignedDuration = SignedDuration::from_mins(5);
+pub(crate) const BACKDATE: SignedDuration = SignedDuration::from_mins(5);
 
 /// A certificate and its key, as PEM.
 #[derive(Clone, PartialEq, Eq)]
@@ -137,7 +137,7 @@ impl Authority {
     }
 
     /// The CA certificate.
-    pub fn certificate(&self) -> &CertificateDer<'static> {
+    pub(crate) fn certificate(&self) -> &CertificateDer<'static> {
         &self.certificate
     }
 

@@ -29,9 +29,9 @@ use tokio_util::sync::CancellationToken;
 
 use crate::leader::LeaderGuard;
 pub use error::CertsError;
-pub use metrics::CertificateMetrics;
+pub(crate) use metrics::CertificateMetrics;
 use reconciler::Reconciler;
-pub use report::Report;
+pub(crate) use report::Report;
 
 /// The longest pause between two reconciles.
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);

@@ -32,15 +32,17 @@ use nsclass_shared::{
 };
 use tokio_util::sync::CancellationToken;
 
-pub use fence::Fence;
-pub use guard::{LeaderGuard, NotLeading};
+pub(crate) use fence::Fence;
+pub use guard::LeaderGuard;
+pub(crate) use guard::NotLeading;
 pub use identity::identity;
 pub use lease_api::{LeaseApi, WallClock};
 use lease_api::{LeaseError, LeaseEvent};
-pub use metrics::LeaderMetrics;
+pub(crate) use metrics::LeaderMetrics;
 pub(crate) use refusals::Refusals;
-pub use require_leader::RequireLeader;
-pub use standing::{Standing, State};
+pub(crate) use require_leader::RequireLeader;
+pub use standing::Standing;
+pub(crate) use standing::State;
 
 /// A process that takes part in leader election.
 pub struct Candidate {

@@ -20,7 +20,7 @@ mod change_log;
 mod claims;
 mod class;
 pub mod leader;
-pub mod licence;
+pub(crate) mod licence;
 pub mod metrics;
 mod namespace;
 mod process;
@@ -31,4 +31,4 @@ mod watch;
 
 pub use certs::webhook_configuration;
 pub use process::{args, run};
-pub use state::{bindings, classes, context, queue, removals, retry_state};
+pub use state::context;

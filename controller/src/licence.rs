@@ -38,7 +38,7 @@ const RETRY: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// The watch ended, which it never should.
-pub async fn watch(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+pub(crate) async fn watch(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
     let work = async {
         context.guard.elected().await;
         loop {

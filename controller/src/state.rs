@@ -1,17 +1,17 @@
 //! What the watches write and the reconciles read.
 
-pub mod bindings;
-pub mod classes;
+pub(crate) mod bindings;
+pub(crate) mod classes;
 pub mod context;
 pub(crate) mod drift;
 pub(crate) mod events;
 pub(crate) mod failed_writes;
 pub(crate) mod homes;
 pub(crate) mod licence_gate;
-pub mod queue;
+pub(crate) mod queue;
 pub(crate) mod ranges;
-pub mod removals;
-pub mod retry_state;
+pub(crate) mod removals;
+pub(crate) mod retry_state;
 pub(crate) mod revisions;
 pub(crate) mod right_contents;
 pub(crate) mod selecting_classes;

@@ -27,36 +27,35 @@ mod ttl;
 mod watch_rule;
 mod window;
 
-pub(crate) use binding::FailedItem;
-pub use binding::{
-    BindingSpec, BindingStatus, Failures, InventoryEntry, LostElement, MAX_INVENTORY, NamespaceClassBinding,
-    ObjectsGone, Unknown,
-};
+pub use binding::{BindingSpec, BindingStatus, InventoryEntry, NamespaceClassBinding, Unknown};
+pub(crate) use binding::{FailedItem, Failures, LostElement, MAX_INVENTORY, ObjectsGone};
 pub use branch::BranchName;
-pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
+pub(crate) use claim::ClaimRules;
+pub use claim::{ClaimSpec, ClaimStatus, NamespaceClaim};
 pub use class::{Adoption, ClassSpec, Drift, Immutable, NamespaceClass, OnDelete};
-pub use class_status::{CanaryRecord, ClassStatus, Promotion, RolloutRecord};
+pub(crate) use class_status::{CanaryRecord, RolloutRecord};
+pub use class_status::{ClassStatus, Promotion};
 pub(crate) use condition::LONGEST_MESSAGE;
 pub use condition::{Assessment, get_condition, set_condition};
 pub use counts::NamespaceCounts;
-pub use crd::{crds, namespace_class_binding_crd, namespace_class_crd, writeback_crds};
-pub use delay::{BadDelay, OptOutDelay};
+pub use crd::{crds, namespace_class_crd};
+pub(crate) use delay::BadDelay;
+pub use delay::OptOutDelay;
 pub use exception::{Exception, ExceptionCounts, ExceptionState};
-pub use field::{FieldEntry, FieldId, Host};
-pub use git_provider::{CommitSpec, GitProvider, GitProviderSpec, GitProviderStatus};
+pub use field::Host;
+pub(crate) use field::{FieldEntry, FieldId};
+pub use git_provider::{CommitSpec, GitProvider, GitProviderSpec};
 pub use git_target::{
     Conflicts, ContextKind, ExistingFiles, FileStyle, GitTarget, GitTargetSpec, GitTargetStatus, NamespaceContext,
     Permission, Prune,
 };
-pub use input::{InputSpec, InputType, Literal};
-pub(crate) use input::{MAX_DECLARATIONS, MAX_VALUE_LENGTH};
+pub(crate) use input::{InputSpec, MAX_DECLARATIONS, MAX_VALUE_LENGTH};
+pub use input::{InputType, Literal};
 pub use item::Item;
 pub use lacking::lacking;
 pub use local_ref::LocalRef;
-pub use namespace_metadata::NamespaceMetadata;
-pub use rollout::{BadRevision, BadShare, Revision, Rollout, RolloutProgress, Share};
+pub(crate) use namespace_metadata::NamespaceMetadata;
+pub use rollout::{Revision, Rollout, RolloutProgress, Share};
 pub use ttl::Ttl;
-pub use watch_rule::{
-    Author, ClusterWatchRule, ClusterWatchRuleSpec, KindRule, TargetRef, WatchRule, WatchRuleSpec, WatchRuleStatus,
-};
-pub use window::{BadWindow, CommitWindow};
+pub use watch_rule::{Author, ClusterWatchRule, ClusterWatchRuleSpec, KindRule, TargetRef, WatchRule, WatchRuleSpec};
+pub(crate) use window::CommitWindow;

@@ -24,7 +24,7 @@ use std::time::Duration;
 
 use kube::core::Status;
 
-pub use conflict::FieldConflict;
+pub(crate) use conflict::FieldConflict;
 
 use crate::{
     identity::ObjectIdentity,

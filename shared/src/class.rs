@@ -55,13 +55,14 @@ use std::collections::BTreeMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::Value;
 
-pub use annotations::is_item_annotation;
+pub(crate) use annotations::is_item_annotation;
 pub use compose::{Find, compose};
 pub use item::{CompiledItem, Leaf};
 pub(crate) use item::{bad_name, too_large};
 pub use read::{MAX_AT_ONCE, ReadClass, Spec, Unreadable};
-pub use repeat::Repeat;
-pub use settings::{IncludedKeys, ItemSettings};
+pub(crate) use repeat::Repeat;
+pub(crate) use settings::IncludedKeys;
+pub use settings::ItemSettings;
 
 pub use crate::identity::rank;
 use crate::{
@@ -79,7 +80,7 @@ use crate::{
 };
 
 /// The longest name of a class. Namespaces use the name as the value of a label (class.md C06).
-pub const MAX_CLASS_NAME: usize = 63;
+pub(crate) const MAX_CLASS_NAME: usize = 63;
 
 /// A class with parsed templates, and all findings that depend only on its text. It can borrow from that text.
 #[derive(Debug, Clone)]
@@ -188,7 +189,7 @@ impl<'t> CompiledClass<'t> {
     }
 
     /// The keys of `namespaceMetadata` that come from included classes.
-    pub fn included_keys(&self) -> &IncludedKeys {
+    pub(crate) fn included_keys(&self) -> &IncludedKeys {
         &self.included_keys
     }
 
@@ -278,7 +279,7 @@ impl<'t> CompiledClass<'t> {
     }
 
     /// The errors in the text of one item.
-    pub fn errors_of<'c>(&'c self, item: &CompiledItem<'_>) -> impl Iterator<Item = &'c Finding> {
+    pub(crate) fn errors_of<'c>(&'c self, item: &CompiledItem<'_>) -> impl Iterator<Item = &'c Finding> {
         let item = item.item_ref().clone();
         self.errors().filter(move |error| error.item.as_ref() == Some(&item))
     }

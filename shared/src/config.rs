@@ -30,15 +30,15 @@ use crate::{
 pub use certificates::{CertificateSource, CertificatesConfig};
 pub use claims::ClaimsConfig;
 pub use controller::{ControllerConfig, NamespaceFinalizer};
-pub use error::ConfigError;
+pub(crate) use error::ConfigError;
 use error::in_range;
-pub use gate::GateConfig;
+pub(crate) use gate::GateConfig;
 pub use leader_election::LeaderElectionConfig;
 pub use policy::PolicyConfig;
-pub use removals::RemovalsConfig;
+pub(crate) use removals::RemovalsConfig;
 pub use scope::{LabelSelectorConfig, RequirementConfig, ScopeConfig};
-pub use usage::UsageConfig;
-pub use webhook::WebhookConfig;
+pub(crate) use usage::UsageConfig;
+pub(crate) use webhook::WebhookConfig;
 pub use writeback::{AuditConfig, WritebackConfig};
 
 /// The content of the file. Unknown fields are refused.

@@ -8,7 +8,7 @@ pub mod rank;
 
 use std::{cmp::Ordering, fmt};
 
-pub use gvk::{GroupKind, GroupResource, Gvk, GvkError, is_built_in};
+pub use gvk::{GroupKind, GroupResource, Gvk, is_built_in};
 
 use crate::text;
 

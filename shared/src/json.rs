@@ -16,8 +16,9 @@ use serde_json::{Number, Value};
 
 pub use escapes::{ApplyBody, escaped};
 pub use map::Map;
-pub use size::{Size, Sizing};
-pub use trim::{MOST_LEVELS, Trimmer};
+pub use size::Size;
+pub(crate) use size::Sizing;
+pub use trim::Trimmer;
 
 /// The prefix of keys that `serde_json` reserves for itself.
 const PRIVATE: &str = "$serde_json::private::";
@@ -57,17 +58,17 @@ impl<'t> Json<'t> {
     }
 
     /// The text, if this is a string.
-    pub fn as_text(&self) -> Option<&Cow<'t, str>> {
+    pub(crate) fn as_text(&self) -> Option<&Cow<'t, str>> {
         if let Self::Text(text) = self { Some(text) } else { None }
     }
 
     /// The map, if this is one.
-    pub fn as_map(&self) -> Option<&Map<'t>> {
+    pub(crate) fn as_map(&self) -> Option<&Map<'t>> {
         if let Self::Map(map) = self { Some(map) } else { None }
     }
 
     /// The mutable map, if this is one.
-    pub fn as_map_mut(&mut self) -> Option<&mut Map<'t>> {
+    pub(crate) fn as_map_mut(&mut self) -> Option<&mut Map<'t>> {
         if let Self::Map(map) = self { Some(map) } else { None }
     }
 

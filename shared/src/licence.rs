@@ -9,7 +9,8 @@ mod gate;
 mod key;
 mod state;
 
-pub use document::{Licence, LicenceError, sign, verify};
+pub use document::{Licence, sign, verify};
 pub use gate::GateMode;
-pub use key::{KeyError, PublicKey, SigningKey};
+pub(crate) use key::KeyError;
+pub use key::{PublicKey, SigningKey};
 pub use state::{Document, State, documents, next_change, state};

@@ -56,9 +56,9 @@ pub const FROM_ANNOTATION: &str = "nsclass.io/from";
 /// On an item of a custom kind: the paths of the lists that may be `[]` (class.md C27).
 pub const ALLOW_EMPTY_ANNOTATION: &str = "nsclass.io/allow-empty";
 /// On an item: the type of a condition that its object must have in the canaries of a rollout (class.md C78).
-pub const WAIT_FOR_ANNOTATION: &str = "nsclass.io/wait-for";
+pub(crate) const WAIT_FOR_ANNOTATION: &str = "nsclass.io/wait-for";
 /// On such an item: how long a canary may lack that condition before it counts as failing.
-pub const WAIT_TIMEOUT_ANNOTATION: &str = "nsclass.io/wait-timeout";
+pub(crate) const WAIT_TIMEOUT_ANNOTATION: &str = "nsclass.io/wait-timeout";
 /// On a locked object: the included class that had its item when it was last written. Only the message of the lock uses
 /// it.
 pub const ITEM_CLASS_ANNOTATION: &str = "nsclass.io/item-class";
@@ -97,20 +97,20 @@ pub const PROTECTED_LABEL: &str = "nsclass.io/protected";
 
 /// Prefix of the labels of a home. The rest is a class, and the value says how many namespaces it can claim
 /// (class.md C110).
-pub const CLAIMS_PREFIX: &str = "claims.nsclass.io/";
+pub(crate) const CLAIMS_PREFIX: &str = "claims.nsclass.io/";
 /// Annotation on a home: the sum of the quotas that its namespaces can have, as `RESOURCE=QUANTITY` with commas.
-pub const BUDGET_ANNOTATION: &str = "nsclass.io/budget";
+pub(crate) const BUDGET_ANNOTATION: &str = "nsclass.io/budget";
 /// Label on a claimed namespace: its home.
 pub const HOME_LABEL: &str = "nsclass.io/home";
 /// Annotation on a claimed namespace: how long it lives after a renewal. Without it, the operator never deletes it.
-pub const TTL_ANNOTATION: &str = "nsclass.io/ttl";
+pub(crate) const TTL_ANNOTATION: &str = "nsclass.io/ttl";
 /// Annotation on a namespace with a ttl: when it is deleted (RFC 3339).
-pub const EXPIRES_ANNOTATION: &str = "nsclass.io/expires-at";
+pub(crate) const EXPIRES_ANNOTATION: &str = "nsclass.io/expires-at";
 /// Annotation on a namespace with a ttl: the `renewal` of its claim that set the expiry.
-pub const RENEWAL_ANNOTATION: &str = "nsclass.io/renewal";
+pub(crate) const RENEWAL_ANNOTATION: &str = "nsclass.io/renewal";
 /// Annotation on a claimed namespace: the last ttl that it got from its claim, a comma, and the ttl that set the
 /// expiry.
-pub const TTLS_ANNOTATION: &str = "nsclass.io/known-ttls";
+pub(crate) const TTLS_ANNOTATION: &str = "nsclass.io/known-ttls";
 /// Annotation on a claimed namespace and on its claim: an admin has removed the ttl, and keeps it for good.
 pub const KEPT_ANNOTATION: &str = "nsclass.io/kept";
 /// Annotation on a claim: when it expired, a space, and its `renewal` then. A restore keeps it, unlike the status.
@@ -119,12 +119,12 @@ pub const EXPIRED_ANNOTATION: &str = "nsclass.io/expired";
 pub const HOME_USAGE_ANNOTATION: &str = "nsclass.io/usage";
 /// Annotation on a claimed namespace: the keys that were copied from its home, with commas. `annotation:KEY` follows
 /// for an annotation, and then `label:KEY` if it is a label too.
-pub const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
+pub(crate) const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
 
 /// Label on a `ControllerRevision`: the class that it is a revision of.
 pub const REVISION_LABEL: &str = "nsclass.io/revision-of";
 /// Annotation of the last `ControllerRevision` of a class during a rollout: how far that has come.
-pub const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
+pub(crate) const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
 /// On a revision that has become the latest one again, and so has got a new number: the number that it had at first.
 pub const FIRST_NUMBER_ANNOTATION: &str = "nsclass.io/first-number";
 /// On a revision: when it last became the latest one, and hashes of the fields that are in no revision (class.md C74).

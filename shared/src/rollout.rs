@@ -164,7 +164,7 @@ impl RolloutState {
 
     /// The next state while the class is suspended or not accepted. There is no step, and the time does not count for
     /// the pause of the current one. `revision` is the last one of the class.
-    pub fn frozen(self, revision: Revision) -> (Self, Wait) {
+    pub(crate) fn frozen(self, revision: Revision) -> (Self, Wait) {
         let progress = self.progress.map(|progress| RolloutProgress { ready_since: None, ..progress });
         let wait = if progress.is_none() && self.revision == Some(revision) { Wait::Over } else { Wait::Applying };
         (Self { revision: self.revision, progress }, wait)

@@ -32,10 +32,10 @@ mod watch;
 
 pub use absence::GetIfExists;
 pub use admin::{Readiness, serve_admin};
-pub use args::{CommonArgs, ConfigSource, Format, LoadError};
+pub use args::{CommonArgs, ConfigSource, Format};
 pub use cluster_roles::ClusterRoles;
 pub use connect::{
-    ClusterChoice, FoundCluster, UNUSABLE, WATCH_SECONDS, client_of, cluster, connect, ensure_supported, tcp, transport,
+    ClusterChoice, FoundCluster, WATCH_SECONDS, client_of, cluster, connect, ensure_supported, tcp, transport,
 };
 pub use creation::try_to_create;
 pub use handshake::served_certificate;
@@ -43,7 +43,7 @@ pub use kinds::{Listed, Scopes, ServedKinds};
 pub use latch::Latch;
 pub use listen::listen;
 pub use nsclass_certs::tls_provider;
-pub use pair::{Look, LookError, PairMetrics, PairStatus, ServingPair};
+pub use pair::{PairMetrics, ServingPair};
 pub use places::Places;
 pub use process::run_process;
 pub use reload::{ReloadMetrics, follow_config};
@@ -54,7 +54,8 @@ pub use scope::{ChangeQueue, Leads, Scope, ScopeHandle, ScopeTask};
 pub use scoped_client::{Scoped, ScopedClient, Unscoped};
 pub use sentence::sentence;
 pub use supervise::{Ended, Supervisor, stop_on_signal};
-pub use telemetry::{LogFormat, init_logs};
+pub use telemetry::LogFormat;
+pub(crate) use telemetry::init_logs;
 pub use text_object::TextObject;
 pub use timeline::{Timeline, WentBack};
 pub use trim::{KeepManagedFields, TrimAnswers};

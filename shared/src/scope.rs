@@ -29,9 +29,11 @@ mod verdict;
 
 pub use change::{Change, Direction};
 pub use digest::Digest;
-pub use entry::{Entry, LastFlip, WatchedNamespace};
+pub(crate) use entry::LastFlip;
+pub use entry::{Entry, WatchedNamespace};
 pub use index::{Index, Published};
 pub use rule::{Pick, ScopeRule};
-pub use selector::{Selector, SelectorError};
+pub use selector::Selector;
+pub(crate) use selector::SelectorError;
 pub use snapshot::Snapshot;
 pub use verdict::Verdict;

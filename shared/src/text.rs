@@ -15,7 +15,7 @@ pub use few::{and_more, counted, few, first_few};
 pub(crate) use hash::hash_of_text;
 pub(crate) use name::is_plain_name;
 pub use name::shell_word;
-pub use plain::without_debug;
+pub(crate) use plain::without_debug;
 pub use remedy::{before_remedy, with_remedy};
 pub(crate) use typo::distance;
 pub use typo::nearest;

@@ -27,12 +27,12 @@ pub fn is_dns_subdomain(text: &str) -> bool {
 /// A name that can be one segment of a URL path: anything without `/` and `%`, except `.` and `..`.
 ///
 /// The API server has no limit for its length. Ours keeps a variable from filling the inventory.
-pub fn is_path_segment(text: &str) -> bool {
+pub(crate) fn is_path_segment(text: &str) -> bool {
     (1..=253).contains(&text.len()) && !text.contains(['/', '%']) && text != "." && text != ".."
 }
 
 /// A key of labels and annotations: an optional subdomain and a slash, then a name of at most 63 characters.
-pub fn is_qualified_name(text: &str) -> bool {
+pub(crate) fn is_qualified_name(text: &str) -> bool {
     let (prefix, name) = match text.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
         None => (None, text),

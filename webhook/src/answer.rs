@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::review::{API_VERSION, KIND};
 
 /// The longest message of a denial, in bytes. The API server does not shorten messages of this length.
-pub const LONGEST_MESSAGE: usize = 16 * 1024;
+pub(crate) const LONGEST_MESSAGE: usize = 16 * 1024;
 /// The most warnings in one response. The API server truncates all of them together to 4,096 characters.
 const MAX_WARNINGS: usize = 30;
 
@@ -52,7 +52,7 @@ pub struct Cause {
 
 impl Answer {
     /// Denies the request if there are errors, and lists all of them.
-    pub fn of_findings(findings: Vec<Finding>) -> Self {
+    pub(crate) fn of_findings(findings: Vec<Finding>) -> Self {
         let (errors, warnings): (Vec<_>, Vec<_>) = findings.into_iter().partition(Finding::is_error);
         let warnings: Vec<String> = warnings.iter().take(MAX_WARNINGS).map(Finding::brief).collect();
         if errors.is_empty() {
@@ -80,7 +80,7 @@ impl Answer {
     }
 
     /// The value of a metric label.
-    pub fn outcome(&self) -> &'static str {
+    pub(crate) fn outcome(&self) -> &'static str {
         match self {
             Self::Unjudged => "unjudged",
             Self::Allowed { .. } => "allowed",
@@ -92,7 +92,7 @@ impl Answer {
     ///
     /// # Errors
     /// Never, because every field can be serialized.
-    pub fn to_json(&self, uid: &str) -> serde_json::Result<Vec<u8>> {
+    pub(crate) fn to_json(&self, uid: &str) -> serde_json::Result<Vec<u8>> {
         let (allowed, status, warnings) = match self {
             Self::Unjudged => (true, None, &[][..]),
             Self::Allowed { warnings } => (true, None, warnings.as_slice()),

@@ -49,7 +49,7 @@ pub struct Authors {
 
 impl Authors {
     /// The client must be allowed to create `SubjectAccessReviews`.
-    pub fn new(client: Client, resource_of: impl Fn(&Gvk) -> Option<String> + Send + Sync + 'static) -> Self {
+    pub(crate) fn new(client: Client, resource_of: impl Fn(&Gvk) -> Option<String> + Send + Sync + 'static) -> Self {
         let resource_of = move |gvk: &Gvk| unlisted_resource(gvk).or_else(|| resource_of(gvk));
         Self { reviews: Api::all(client), resource_of: Box::new(resource_of), deadline: DEADLINE }
     }
@@ -58,7 +58,7 @@ impl Authors {
     ///
     /// # Errors
     /// When a review fails or takes too long, so that the result is unknown (A13).
-    pub async fn check(&self, author: Option<&RawValue>, needed: Vec<Needed>) -> Result<Vec<Finding>, Failure> {
+    pub(crate) async fn check(&self, author: Option<&RawValue>, needed: Vec<Needed>) -> Result<Vec<Finding>, Failure> {
         let author = parse_user(author)?;
         let asked =
             stream::iter(needed.into_iter().map(|needed| self.ask(&author, needed.right.verb.as_str(), needed)));
@@ -113,7 +113,7 @@ impl Authors {
     ///
     /// # Errors
     /// As [`Self::check`].
-    pub async fn may_read(&self, questions: Vec<Question>) -> Result<Vec<Fault>, Failure> {
+    pub(crate) async fn may_read(&self, questions: Vec<Question>) -> Result<Vec<Fault>, Failure> {
         let mut asked = Vec::new();
         for (index, question) in questions.iter().enumerate() {
             for verb in VERBS {

@@ -47,7 +47,7 @@ use crate::{
 };
 
 /// The path for reviews of classes.
-pub const PATH: &str = "/admit/namespaceclasses";
+pub(crate) const PATH: &str = "/admit/namespaceclasses";
 
 /// How long the API server may take to confirm that roles are missing.
 const ROLES_DEADLINE: Duration = Duration::from_millis(1500);
@@ -103,7 +103,7 @@ pub struct Classes<K> {
 impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     /// `settings` are the current ones at each review, and `kinds` are those that the API server serves. Without
     /// `authors`, permissions are not checked.
-    pub fn new(settings: Arc<ArcSwap<Settings>>, kinds: K, authors: Option<Arc<Authors>>) -> Self {
+    pub(crate) fn new(settings: Arc<ArcSwap<Settings>>, kinds: K, authors: Option<Arc<Authors>>) -> Self {
         Self { settings, kinds, authors, stored: None, items: None, roles: None }
     }
 

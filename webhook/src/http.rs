@@ -35,7 +35,7 @@ use memory::Bodies;
 
 /// The largest body, in bytes. JSON escapes `<` with six bytes, so a class of 1.4 MB can take 8.4 MB in a review
 /// (admission.md A11).
-pub const LARGEST_BODY: usize = 9 * 1024 * 1024;
+pub(crate) const LARGEST_BODY: usize = 9 * 1024 * 1024;
 /// The longest deadline of a request, even if its `?timeout=` is longer.
 const LONGEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The deadline for receiving a body.
@@ -86,12 +86,12 @@ impl App {
     }
 
     /// The metrics.
-    pub fn metrics(&self) -> &Metrics {
+    pub(crate) fn metrics(&self) -> &Metrics {
         &self.metrics
     }
 
     /// The routes of all validators. Other requests get an error with an explanation.
-    pub fn router(self: &Arc<Self>) -> Router {
+    pub(crate) fn router(self: &Arc<Self>) -> Router {
         let handler = |route: Result<&'static str, Failure>| {
             let app = Arc::clone(self);
             move |request: Request| Arc::clone(&app).respond(route.clone(), request)

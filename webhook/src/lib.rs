@@ -22,8 +22,8 @@
 
 pub mod answer;
 pub mod args;
-pub mod author;
-pub mod classes;
+pub(crate) mod author;
+pub(crate) mod classes;
 mod denial_log;
 pub mod failure;
 pub mod http;
@@ -39,4 +39,4 @@ pub mod server;
 pub mod tls;
 pub mod validator;
 pub mod validators;
-pub mod writeback;
+pub(crate) mod writeback;

@@ -8,9 +8,9 @@ use serde_json::value::RawValue;
 use crate::failure::Failure;
 
 /// The only supported version of reviews.
-pub const API_VERSION: &str = "admission.k8s.io/v1";
+pub(crate) const API_VERSION: &str = "admission.k8s.io/v1";
 /// The kind of a review.
-pub const KIND: &str = "AdmissionReview";
+pub(crate) const KIND: &str = "AdmissionReview";
 
 /// The request of a review. The fields have the names of the API.
 #[derive(Deserialize, Debug)]
@@ -87,7 +87,7 @@ struct Review<'a, R> {
 ///
 /// # Errors
 /// [`Failure::Malformed`] if the body is not a v1 review whose request has a uid.
-pub fn decode(body: &[u8]) -> Result<Request<'_>, Failure> {
+pub(crate) fn decode(body: &[u8]) -> Result<Request<'_>, Failure> {
     let text = std::str::from_utf8(body).map_err(|_| malformed("the body is not UTF-8".to_owned()))?;
     // Parse everything in one pass. If that fails, the parts are parsed one by one, to report where the error is.
     let request = if let Ok(review) = serde_json::from_str::<Review<'_, Request<'_>>>(text) {

@@ -75,7 +75,7 @@ fn has_our_finalizer<'de, D: Deserializer<'de>>(finalizers: D) -> Result<bool, D
 
 impl Metadata<'_> {
     /// The name, or `fallback` if the API server will generate it.
-    pub fn name_or<'n>(&'n self, fallback: &'n str) -> &'n str {
+    pub(crate) fn name_or<'n>(&'n self, fallback: &'n str) -> &'n str {
         if self.name.is_empty() { fallback } else { &self.name }
     }
 }
@@ -84,13 +84,13 @@ impl Metadata<'_> {
 ///
 /// # Errors
 /// When the JSON is not an object.
-pub fn parse_object<'a>(object: &'a RawValue, field: &str) -> Result<ReviewedObject<'a>, Failure> {
+pub(crate) fn parse_object<'a>(object: &'a RawValue, field: &str) -> Result<ReviewedObject<'a>, Failure> {
     serde_json::from_str(object.get()).map_err(|error| Failure::Malformed(format!("request.{field}: {error}")))
 }
 
 /// Whether two specs are equal as JSON. The API server serializes both the same way, so equal specs nearly always have
 /// equal texts. Different texts that are too long to parse count as different specs.
-pub fn is_same_spec(one: Option<&RawValue>, other: Option<&RawValue>) -> bool {
+pub(crate) fn is_same_spec(one: Option<&RawValue>, other: Option<&RawValue>) -> bool {
     let (Some(one), Some(other)) = (one.map(RawValue::get), other.map(RawValue::get)) else {
         return one.is_none() && other.is_none();
     };

@@ -25,7 +25,7 @@ pub struct LiveScope {
 
 impl LiveScope {
     /// `snapshot` is updated by the watch of namespaces.
-    pub fn new(snapshot: ScopeHandle, client: Client) -> Self {
+    pub(crate) fn new(snapshot: ScopeHandle, client: Client) -> Self {
         Self { client: ScopedClient::new(client, snapshot) }
     }
 

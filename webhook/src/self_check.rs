@@ -38,7 +38,7 @@ impl SelfCheck {
     ///
     /// # Errors
     /// Why the port cannot be reached.
-    pub fn is_reachable(&self) -> Result<(), String> {
+    pub(crate) fn is_reachable(&self) -> Result<(), String> {
         (**self.0.load()).clone()
     }
 
@@ -46,7 +46,7 @@ impl SelfCheck {
     ///
     /// # Errors
     /// None; the signature is that of a supervised task.
-    pub async fn follow(
+    pub(crate) async fn follow(
         self,
         address: SocketAddr,
         pair: Arc<ServingPair>,

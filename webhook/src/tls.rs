@@ -62,7 +62,7 @@ impl Tls {
     }
 
     /// The acceptor for handshakes.
-    pub fn acceptor(&self) -> &TlsAcceptor {
+    pub(crate) fn acceptor(&self) -> &TlsAcceptor {
         &self.acceptor
     }
 

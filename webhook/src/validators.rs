@@ -53,7 +53,7 @@ impl Validators {
     }
 
     /// The paths of all validators.
-    pub fn paths(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &'static str> {
         let namespace_path = if self.namespaces.is_some() { Some(namespaces::PATH) } else { None };
         self.by_path.keys().copied().chain(namespace_path)
     }

@@ -20,25 +20,25 @@ use nsclass_writeback::spec::{
     provider, target,
 };
 
-pub use rules::Rules;
-pub use sound::Sound;
+pub(crate) use rules::Rules;
+pub(crate) use sound::Sound;
 
 /// The path for reviews of `GitProvider`s.
-pub const PROVIDERS: &str = "/admit/gitproviders";
+pub(crate) const PROVIDERS: &str = "/admit/gitproviders";
 /// The path for reviews of `GitTarget`s.
-pub const TARGETS: &str = "/admit/gittargets";
+pub(crate) const TARGETS: &str = "/admit/gittargets";
 /// The path for reviews of `WatchRule`s.
-pub const RULES: &str = "/admit/watchrules";
+pub(crate) const RULES: &str = "/admit/watchrules";
 /// The path for reviews of `ClusterWatchRule`s.
-pub const CLUSTER_RULES: &str = "/admit/clusterwatchrules";
+pub(crate) const CLUSTER_RULES: &str = "/admit/clusterwatchrules";
 
 /// The validator of `GitProvider`s.
-pub fn providers(settings: Arc<ArcSwap<Settings>>) -> Sound<GitProviderSpec> {
+pub(crate) fn providers(settings: Arc<ArcSwap<Settings>>) -> Sound<GitProviderSpec> {
     Sound::new("GitProvider", settings, |spec, settings| provider::check(spec, settings.config.writeback.allow_local))
 }
 
 /// The validator of `GitTarget`s. The controller checks whether two of them use the same folder.
-pub fn targets(settings: Arc<ArcSwap<Settings>>) -> Sound<GitTargetSpec> {
+pub(crate) fn targets(settings: Arc<ArcSwap<Settings>>) -> Sound<GitTargetSpec> {
     Sound::new("GitTarget", settings, |spec, _| target::check(spec))
 }
 

@@ -52,7 +52,7 @@ impl LeafInfo {
     }
 
     /// When it is due for renewal.
-    pub fn renewal(&self) -> Timestamp {
+    pub(crate) fn renewal(&self) -> Timestamp {
         renewal(self.issued, self.not_after)
     }
 }

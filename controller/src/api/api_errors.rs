@@ -14,7 +14,7 @@ use nsclass_shared::{
 };
 
 /// The outcome of a failed request.
-pub fn outcome(error: &kube::Error, action: Action, object: &ObjectIdentity, resource: &ApiResource) -> Outcome {
+pub(crate) fn outcome(error: &kube::Error, action: Action, object: &ObjectIdentity, resource: &ApiResource) -> Outcome {
     match error {
         kube::Error::Api(status) => {
             ApiError::of(status, &Asked { action, object, resource: &resource.plural }).outcome(action)
@@ -24,7 +24,7 @@ pub fn outcome(error: &kube::Error, action: Action, object: &ObjectIdentity, res
 }
 
 /// The outcome if discovery of the object's kind failed.
-pub fn unknown_kind(error: &kube::Error, action: Action) -> Outcome {
+pub(crate) fn unknown_kind(error: &kube::Error, action: Action) -> Outcome {
     match error {
         kube::Error::Api(status) if status.code != 429 => {
             Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message: UNREACHABLE.to_owned() })
@@ -34,7 +34,7 @@ pub fn unknown_kind(error: &kube::Error, action: Action) -> Outcome {
 }
 
 /// The outcome of a request without a response. It is unknown whether the API server received it.
-pub fn no_response(error: &kube::Error, action: Action) -> Outcome {
+pub(crate) fn no_response(error: &kube::Error, action: Action) -> Outcome {
     let reason = if action == Action::Delete { Reason::DeleteFailed } else { Reason::ApplyFailed };
     let refusal = Refusal { reason, message: format!("the request failed: {}", sentence(error)) };
     match retry_after(error) {
@@ -44,14 +44,14 @@ pub fn no_response(error: &kube::Error, action: Action) -> Outcome {
 }
 
 /// How long to wait before the next request, if the API server says so (faults.md, fault 10).
-pub fn retry_after(error: &kube::Error) -> Option<Duration> {
+pub(crate) fn retry_after(error: &kube::Error) -> Option<Duration> {
     let kube::Error::Api(status) = error else { return None };
     let seconds = status.details.as_ref()?.retry_after_seconds;
     (seconds > 0).then(|| Duration::from_secs(seconds.into()))
 }
 
 /// The identity of a namespace's binding.
-pub fn binding_identity(name: &str) -> ObjectIdentity {
+pub(crate) fn binding_identity(name: &str) -> ObjectIdentity {
     let group = names::GROUP.into();
     let kind = "NamespaceClassBinding".into();
     ObjectIdentity { group, kind, namespace: None, name: name.to_owned() }

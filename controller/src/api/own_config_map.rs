@@ -21,7 +21,7 @@ impl OwnConfigMap {
     ///
     /// # Errors
     /// The request failed, so it is unknown whether the `ConfigMap` exists.
-    pub async fn read(client: Client, namespace: &str, name: String) -> Result<Self, kube::Error> {
+    pub(crate) async fn read(client: Client, namespace: &str, name: String) -> Result<Self, kube::Error> {
         let api = Unscoped::OwnNamespace.api::<ConfigMap>(client, namespace);
         let map = match api.get(&name).await {
             Ok(map) => Some(map),
@@ -36,7 +36,7 @@ impl OwnConfigMap {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn write(self, key: &str, text: String) -> Result<(), kube::Error> {
+    pub(crate) async fn write(self, key: &str, text: String) -> Result<(), kube::Error> {
         let Self { api, name, map } = self;
         let is_new = map.is_none();
         let mut map = map.unwrap_or_else(|| ConfigMap {

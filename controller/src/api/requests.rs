@@ -27,7 +27,7 @@ pub struct ReadError {
 
 impl ReadError {
     /// The error response of the API server, or the error of the connection.
-    pub fn source(&self) -> &kube::Error {
+    pub(crate) fn source(&self) -> &kube::Error {
         &self.source
     }
 }
@@ -37,7 +37,7 @@ impl ReadError {
 ///
 /// # Errors
 /// The request failed, so it is unknown whether the object exists.
-pub async fn read(
+pub(crate) async fn read(
     client: &ScopedClient,
     kinds: &ServedKinds,
     object: &ObjectRef,
@@ -91,7 +91,7 @@ pub fn api(client: &Client, identity: &ObjectIdentity, resource: &ApiResource) -
 
 /// Whether the API server says that the requested object does not exist. Other 404 responses, for example after the CRD
 /// was deleted, do not prove that (class.md C03).
-pub fn is_definitely_absent(status: &Status, name: &str) -> bool {
+pub(crate) fn is_definitely_absent(status: &Status, name: &str) -> bool {
     status.code == 404 && status.reason == "NotFound" && status.details.as_ref().is_some_and(|d| d.name == name)
 }
 
@@ -123,7 +123,7 @@ async fn read_live(
 ///
 /// # Errors
 /// The request failed.
-pub async fn read_whole(
+pub(crate) async fn read_whole(
     client: &ScopedClient,
     object: &ObjectIdentity,
     resource: &ApiResource,
@@ -145,7 +145,7 @@ pub fn url(object: &ObjectIdentity, resource: &ApiResource) -> String {
 ///
 /// # Errors
 /// The request failed.
-pub async fn send<T: DeserializeOwned>(
+pub(crate) async fn send<T: DeserializeOwned>(
     client: &Client,
     request: Result<http::Request<Vec<u8>>, request::Error>,
 ) -> Result<T, kube::Error> {

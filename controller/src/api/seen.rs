@@ -98,7 +98,7 @@ impl Seen {
     }
 
     /// The outcome of an apply with this response.
-    pub fn applied(self) -> Outcome {
+    pub(crate) fn applied(self) -> Outcome {
         let extended = !self.live.beside().is_empty();
         let live = *self.live;
         Outcome::Applied { uid: live.uid, fields: live.fields.unwrap_or_default(), extended }

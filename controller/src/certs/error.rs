@@ -55,13 +55,13 @@ pub enum CertsError {
 
 impl CertsError {
     /// Returns a function for `map_err` of a request.
-    pub fn request(purpose: impl Into<String>) -> impl FnOnce(kube::Error) -> Self {
+    pub(crate) fn request(purpose: impl Into<String>) -> impl FnOnce(kube::Error) -> Self {
         let purpose = purpose.into();
         move |source| Self::Request { purpose, source }
     }
 
     /// Whether another client changed the object, so that a retry is enough.
-    pub fn is_conflict(&self) -> bool {
+    pub(crate) fn is_conflict(&self) -> bool {
         matches!(self, Self::Request { source: kube::Error::Api(status), .. } if status.code == 409)
     }
 
@@ -69,7 +69,7 @@ impl CertsError {
     pub const CATEGORIES: [&'static str; 4] = ["request", "template", "authority", "make"];
 
     /// The label of this error in metrics.
-    pub fn category(&self) -> &'static str {
+    pub(crate) fn category(&self) -> &'static str {
         match self {
             Self::Request { .. } => "request",
             Self::Template { .. } => "template",

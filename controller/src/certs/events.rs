@@ -13,13 +13,13 @@ pub struct CertificateEvents(Recorder);
 
 impl CertificateEvents {
     /// Writes events with this client.
-    pub fn new(client: Client) -> Self {
+    pub(crate) fn new(client: Client) -> Self {
         let reporter = Reporter { controller: "nsclass-controller".into(), instance: None };
         Self(Recorder::new(client, reporter))
     }
 
     /// Reports that the webhook configuration was restored.
-    pub async fn repaired(&self, name: &str, was_edited: bool) {
+    pub(crate) async fn repaired(&self, name: &str, was_edited: bool) {
         let what = if was_edited { "was edited" } else { "was deleted" };
         let note = format!("{what}; restored it. The operator owns this object; change its template instead");
         let configuration = ObjectReference {
@@ -33,7 +33,7 @@ impl CertificateEvents {
 
     /// Reports that the certificate authority cannot be used. Other errors are ignored, because they need no manual
     /// action.
-    pub async fn authority_failed(&self, namespace: &str, error: &CertsError) {
+    pub(crate) async fn authority_failed(&self, namespace: &str, error: &CertsError) {
         let (CertsError::Authority { secret, .. } | CertsError::NoAuthority { secret, .. }) = error else { return };
         let secret = ObjectReference {
             api_version: Some("v1".into()),

@@ -19,7 +19,7 @@ pub enum Replicas {
 
 impl Replicas {
     /// `issued` is when the certificate was issued. Within `settle` after that, every running pod has it.
-    pub fn at(now: Timestamp, is_served: bool, issued: Timestamp, settle: SignedDuration) -> Self {
+    pub(crate) fn at(now: Timestamp, is_served: bool, issued: Timestamp, settle: SignedDuration) -> Self {
         match issued + settle {
             _ if is_served => Self::Serving,
             until if now < until => Self::Starting(until),
@@ -28,12 +28,12 @@ impl Replicas {
     }
 
     /// Whether the configuration may be written. An existing one is always kept up to date.
-    pub fn allow(self, is_there: bool) -> bool {
+    pub(crate) fn allow(self, is_there: bool) -> bool {
         is_there || !matches!(self, Self::Starting(_))
     }
 
     /// Reports in the log and in `/readyz` if a replica is missing.
-    pub fn report_to(self, is_there: bool, report: &Report) {
+    pub(crate) fn report_to(self, is_there: bool, report: &Report) {
         match self {
             Self::Starting(until) if !is_there => report.waiting(format!(
                 "no ready webhook replica serves the new certificate; the webhook configuration is published when one \

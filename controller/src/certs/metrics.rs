@@ -21,7 +21,7 @@ impl CertificateMetrics {
     ///
     /// # Errors
     /// They are already registered.
-    pub fn new(registry: &Registry) -> prometheus::Result<Self> {
+    pub(crate) fn new(registry: &Registry) -> prometheus::Result<Self> {
         let counters = |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
         let metrics = Self {
             not_after: IntGaugeVec::new(
@@ -66,7 +66,7 @@ impl CertificateMetrics {
     }
 
     /// Sets when the certificate of a role expires, or removes the series if there is no certificate.
-    pub fn set_expiry(&self, role: &'static str, at: Option<Timestamp>) {
+    pub(crate) fn set_expiry(&self, role: &'static str, at: Option<Timestamp>) {
         match at {
             Some(at) => self.not_after.with_label_values(&[role]).set(at.as_second()),
             // A value of 0 would trigger the alert on expiry.
@@ -75,22 +75,22 @@ impl CertificateMetrics {
     }
 
     /// Sets whether the webhook configuration trusts the current authorities.
-    pub fn set_in_step(&self, is_in_step: bool) {
+    pub(crate) fn set_in_step(&self, is_in_step: bool) {
         self.in_step.set(is_in_step.into());
     }
 
     /// Counts a step.
-    pub fn stepped(&self, step: &'static str) {
+    pub(crate) fn stepped(&self, step: &'static str) {
         self.steps.with_label_values(&[step]).inc();
     }
 
     /// Counts a write of the webhook configuration.
-    pub fn wrote(&self, why: Wrote) {
+    pub(crate) fn wrote(&self, why: Wrote) {
         self.writes.with_label_values(&[why.as_str()]).inc();
     }
 
     /// Counts a failed reconcile.
-    pub fn failed(&self, error: &CertsError) {
+    pub(crate) fn failed(&self, error: &CertsError) {
         self.failures.with_label_values(&[error.category()]).inc();
     }
 }

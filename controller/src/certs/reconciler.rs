@@ -54,7 +54,7 @@ pub struct Reconciler {
 
 impl Reconciler {
     /// A reconciler without state.
-    pub fn new(process: Handles) -> Self {
+    pub(crate) fn new(process: Handles) -> Self {
         Self {
             events: CertificateEvents::new(process.client.clone()),
             keeper: Keeper::new(process.client.clone()),
@@ -72,7 +72,7 @@ impl Reconciler {
     }
 
     /// The name of the webhook configuration, or `None` without a template.
-    pub fn configuration(&self) -> Option<&str> {
+    pub(crate) fn configuration(&self) -> Option<&str> {
         self.configuration.as_deref()
     }
 
@@ -80,7 +80,7 @@ impl Reconciler {
     ///
     /// # Errors
     /// A request failed, or the template or the authority cannot be used.
-    pub async fn reconcile(&mut self, now: Timestamp) -> Result<Next, CertsError> {
+    pub(crate) async fn reconcile(&mut self, now: Timestamp) -> Result<Next, CertsError> {
         let settings = self.process.settings.load_full();
         let config = &settings.config;
         let Some(template) = template(&self.process.client, config).await? else {
@@ -118,7 +118,7 @@ impl Reconciler {
     }
 
     /// Reports an error in the log and in `/readyz`, and also in an event if it needs manual action.
-    pub async fn report_error(&self, error: &CertsError) {
+    pub(crate) async fn report_error(&self, error: &CertsError) {
         let is_new = self.process.report.error(error.to_string());
         if is_new {
             let settings = self.process.settings.load_full();

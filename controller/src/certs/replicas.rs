@@ -23,7 +23,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 const SERVICE_LABEL: &str = "kubernetes.io/service-name";
 
 /// The certificates of all replicas, whether they are ready or not.
-pub async fn served(client: &Client, namespace: &str, config: &CertificatesConfig, host: &str) -> Served {
+pub(crate) async fn served(client: &Client, namespace: &str, config: &CertificatesConfig, host: &str) -> Served {
     match replicas(client, namespace, config).await {
         Some(replicas) => Served::Replicas(join_all(replicas.keys().map(|replica| served_by(*replica, host))).await),
         None => Served::Unknown,
@@ -31,7 +31,7 @@ pub async fn served(client: &Client, namespace: &str, config: &CertificatesConfi
 }
 
 /// Whether a ready replica serves this certificate, so that the API server can call it.
-pub async fn is_served(
+pub(crate) async fn is_served(
     client: &Client,
     namespace: &str,
     config: &CertificatesConfig,

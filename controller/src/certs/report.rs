@@ -12,24 +12,24 @@ pub struct Report {
 
 impl Report {
     /// Requests a reconcile now, because the configuration changed.
-    pub fn request_reconcile(&self) {
+    pub(crate) fn request_reconcile(&self) {
         self.requests.notify_one();
     }
 
     /// Waits for a request.
-    pub async fn requested(&self) {
+    pub(crate) async fn requested(&self) {
         self.requests.notified().await;
     }
 
     /// Clears the current problem.
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         if let Some(was) = self.note.swap(None) {
             tracing::info!(was = was.as_str(), "certificates and the webhook configuration are healthy again");
         }
     }
 
     /// Reports that publishing the webhook configuration waits for something. That is not an error.
-    pub fn waiting(&self, why: String) {
+    pub(crate) fn waiting(&self, why: String) {
         if self.note.load().as_deref() != Some(&why) {
             tracing::info!(why, "the webhook configuration is not published yet");
             self.note.store(Some(why.into()));
@@ -37,7 +37,7 @@ impl Report {
     }
 
     /// Reports an error. Returns whether it differs from the last one.
-    pub fn error(&self, why: String) -> bool {
+    pub(crate) fn error(&self, why: String) -> bool {
         let is_new = self.note.load().as_deref() != Some(&why);
         if is_new {
             tracing::error!(why, "could not reconcile certificates or the webhook configuration; retrying");
@@ -47,7 +47,7 @@ impl Report {
     }
 
     /// The lines for `/readyz?verbose`.
-    pub fn notes(&self) -> Vec<String> {
+    pub(crate) fn notes(&self) -> Vec<String> {
         self.note.load().as_deref().map(|note| format!("certificates: {note}")).into_iter().collect()
     }
 }

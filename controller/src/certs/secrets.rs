@@ -42,7 +42,7 @@ impl Secrets {
     ///
     /// # Errors
     /// A request failed, or an authority cannot be read.
-    pub async fn read(client: Client, namespace: &str, config: &CertificatesConfig) -> Result<Self, CertsError> {
+    pub(crate) async fn read(client: Client, namespace: &str, config: &CertificatesConfig) -> Result<Self, CertsError> {
         let api: Api<Secret> = Unscoped::OwnNamespace.api(client, namespace);
         let serving_name = config.serving_secret();
         let authority_name = config.authority_secret();
@@ -62,7 +62,7 @@ impl Secrets {
     }
 
     /// The input of the rotation plan.
-    pub fn material(&self, names: &[String]) -> Material {
+    pub(crate) fn material(&self, names: &[String]) -> Material {
         let info = |authority: &Option<Authority>| authority.as_ref().map(|authority| authority.info().clone());
         let authorities: Vec<&Authority> = self.authorities().collect();
         let data = |name| Some(&self.serving.as_ref()?.data.as_ref()?.get(name)?.0);
@@ -72,12 +72,12 @@ impl Secrets {
     }
 
     /// The current authority and the next one.
-    pub fn authorities(&self) -> impl Iterator<Item = &Authority> {
+    pub(crate) fn authorities(&self) -> impl Iterator<Item = &Authority> {
         self.current.iter().chain(&self.next)
     }
 
     /// The certificates of the trusted authorities, as PEM.
-    pub fn bundle(&self) -> String {
+    pub(crate) fn bundle(&self) -> String {
         self.authorities().map(Authority::pem).collect()
     }
 
@@ -86,7 +86,7 @@ impl Secrets {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn create_authority(&self, pair: PemPair) -> Result<(), CertsError> {
+    pub(crate) async fn create_authority(&self, pair: PemPair) -> Result<(), CertsError> {
         let mut secret = self.authority.clone().unwrap_or_else(|| new_secret(&self.authority_name, "Opaque"));
         put_pair(&mut secret, CURRENT_CA_FILES, pair);
         self.write(&self.authority_name, secret).await
@@ -96,7 +96,7 @@ impl Secrets {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn add_next(&self, pair: PemPair) -> Result<(), CertsError> {
+    pub(crate) async fn add_next(&self, pair: PemPair) -> Result<(), CertsError> {
         let mut secret = self.authority.clone().unwrap_or_default();
         put_pair(&mut secret, NEXT_CA_FILES, pair);
         self.write(&self.authority_name, secret).await
@@ -106,7 +106,7 @@ impl Secrets {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn promote(&self) -> Result<(), CertsError> {
+    pub(crate) async fn promote(&self) -> Result<(), CertsError> {
         let mut secret = self.authority.clone().unwrap_or_default();
         let data = secret.data.get_or_insert_default();
         for (current, next) in CURRENT_CA_FILES.into_iter().zip(NEXT_CA_FILES) {
@@ -120,7 +120,7 @@ impl Secrets {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn serve(&self, pair: PemPair) -> Result<(), CertsError> {
+    pub(crate) async fn serve(&self, pair: PemPair) -> Result<(), CertsError> {
         let mut secret = self.serving.clone().unwrap_or_else(|| new_secret(&self.serving_name, "kubernetes.io/tls"));
         put_pair(&mut secret, [CHAIN_FILE, KEY_FILE], pair);
         // If `certificates.source` changes back, cert-manager must not take our certificate for its own.

@@ -30,12 +30,12 @@ pub struct Changes {
 
 impl Changes {
     /// Watches nothing until [`Self::follow`] is called.
-    pub fn new(client: Client) -> Self {
+    pub(crate) fn new(client: Client) -> Self {
         Self { client, watched: None }
     }
 
     /// Watches the objects that these settings name.
-    pub fn follow(&mut self, settings: &Settings, configuration: Option<&str>) {
+    pub(crate) fn follow(&mut self, settings: &Settings, configuration: Option<&str>) {
         let config = &settings.config;
         let certificates = &config.certificates;
         let subject = Subject {

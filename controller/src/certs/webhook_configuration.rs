@@ -7,6 +7,8 @@ mod keeper;
 mod reach;
 mod template;
 
-pub use keeper::{Keeper, Live, Wrote};
-pub use reach::{Following, Reach};
-pub use template::{Filling, Template, TemplateError};
+pub(crate) use keeper::{Keeper, Live, Wrote};
+pub(crate) use reach::Following;
+pub use reach::Reach;
+pub(crate) use template::TemplateError;
+pub use template::{Filling, Template};

@@ -105,7 +105,7 @@ impl From<kube::Error> for NotWritten {
 ///
 /// # Errors
 /// The watch of the revisions ended, which it never should.
-pub async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+pub(crate) async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
     let memory = ClassMemory::default();
     let retry_later = |name: &str| context.class_queue.add_at(name, Instant::now() + memory.next_backoff(name));
     let handle_in_span = |name: String| {
@@ -399,7 +399,7 @@ async fn patch_status(context: &Context, class: &DynamicObject, status: &Value) 
 }
 
 /// Updates the gauge of bindings by reason.
-pub fn count_bindings(context: &Context) {
+pub(crate) fn count_bindings(context: &Context) {
     let mut counts: HashMap<&'static str, i64> = HashMap::new();
     context.bindings.visit(|binding| *counts.entry(reason_word(binding)).or_default() += 1);
     context.metrics.bindings.reset();
@@ -423,7 +423,7 @@ pub(crate) fn count_exceptions(context: &Context) {
 }
 
 /// Updates the gauge of halted rollouts.
-pub fn count_halted(context: &Context) {
+pub(crate) fn count_halted(context: &Context) {
     let is_halted = |class: &DynamicObject| ClassStatus::of(class).is_some_and(|status| status.halt().is_some());
     let classes = context.classes.watched().state();
     let halted = classes.iter().filter(|class| is_halted(class)).count();

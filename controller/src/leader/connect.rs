@@ -29,7 +29,7 @@ pub struct Clients {
 ///
 /// # Errors
 /// No cluster is configured, it does not respond, or its version is not supported.
-pub async fn connect(guard: &LeaderGuard) -> anyhow::Result<Clients> {
+pub(crate) async fn connect(guard: &LeaderGuard) -> anyhow::Result<Clients> {
     let gated = gated(cluster("nsclass-controller").await?, guard)?;
     let lease = client_of(cluster("nsclass-leader-election").await?)?;
     ensure_supported(&gated).await?;
@@ -45,7 +45,7 @@ fn gated(config: Config, guard: &LeaderGuard) -> anyhow::Result<Client> {
 
 /// Wraps `client` for lists and watches that return only metadata, including `managedFields`. The wrapper has the same
 /// connections and checks. Decode its objects as [`crate::api::seen::Seen`].
-pub fn metadata_only(client: &Client) -> Client {
+pub(crate) fn metadata_only(client: &Client) -> Client {
     let namespace = client.default_namespace().to_owned();
     let client = client.clone();
     let service = tower::service_fn(move |mut request: Request<Body>| {

@@ -76,7 +76,7 @@ impl LeaderGuard {
     ///
     /// # Errors
     /// This replica does not lead.
-    pub fn begin_write(&self) -> Result<Permit, NotLeading> {
+    pub(crate) fn begin_write(&self) -> Result<Permit, NotLeading> {
         // Count the write before the check. If the guard is closed meanwhile, then either `end_writes` waits for this
         // write, or the check fails.
         let counted = self.0.writes.token();
@@ -92,7 +92,7 @@ impl LeaderGuard {
     }
 
     /// Set when this replica is elected, which happens at most once in a process.
-    pub fn election(&self) -> &Latch {
+    pub(crate) fn election(&self) -> &Latch {
         &self.0.elected
     }
 
@@ -102,7 +102,7 @@ impl LeaderGuard {
     }
 
     /// The current time on the clock of the deadline.
-    pub fn now(&self) -> Moment {
+    pub(crate) fn now(&self) -> Moment {
         Moment(self.0.origin.elapsed())
     }
 

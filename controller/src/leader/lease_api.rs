@@ -78,7 +78,7 @@ pub enum LeaseEvent {
 
 impl LeaseError {
     /// Whether the error needs manual action, so that a retry does not help.
-    pub fn needs_manual_action(&self) -> bool {
+    pub(crate) fn needs_manual_action(&self) -> bool {
         matches!(self, Self::NoNamespace(_) | Self::Forbidden(_) | Self::Refused(_))
     }
 }

@@ -18,7 +18,7 @@ impl LeaderMetrics {
     ///
     /// # Errors
     /// The metrics are already registered.
-    pub fn new(registry: &Registry) -> prometheus::Result<Self> {
+    pub(crate) fn new(registry: &Registry) -> prometheus::Result<Self> {
         let metrics = Self {
             leader: IntGauge::new("nsclass_leader", "1 while this replica is the leader.")?,
             transitions: IntGauge::new("nsclass_lease_transitions", "How often the leader has changed.")?,

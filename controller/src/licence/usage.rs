@@ -37,7 +37,7 @@ enum Skipped {
 ///
 /// # Errors
 /// None; the signature is that of a supervised task.
-pub async fn report(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+pub(crate) async fn report(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
     let elected = async {
         context.guard.elected().await;
         context.listed.bindings.wait().await;

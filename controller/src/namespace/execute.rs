@@ -33,7 +33,7 @@ use crate::{
 use write_log::WriteLog;
 
 /// Executes one step for the namespace `name`, and logs and counts it.
-pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
+pub(crate) async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
     let outcome = send(context, name, step, Cause::default()).await;
     finish_step(context, name, step, outcome)
 }

@@ -37,7 +37,7 @@ use crate::{
 ///
 /// # Errors
 /// A task panicked outside of its reconcile. A panic inside a reconcile only causes a retry.
-pub async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationToken) -> anyhow::Result<()> {
+pub(crate) async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationToken) -> anyhow::Result<()> {
     let enqueue = {
         let context = context.clone();
         move |name: &str| context.namespace_queue.add_to("a slow kind", name)

@@ -26,7 +26,7 @@ use crate::{api::seen::Seen, leader::connect::metadata_only, state::context::Con
 /// These objects are cleaned up regardless of the scope (class.md C42).
 ///
 /// Each reconcile searches again, until one has listed all kinds and stored the result.
-pub async fn search(context: &Context, namespace: &str, is_gone: bool) -> Search {
+pub(crate) async fn search(context: &Context, namespace: &str, is_gone: bool) -> Search {
     context.retry_state.search(namespace);
 
     let mut is_complete = true;

@@ -20,7 +20,7 @@ const BULK_FLOW: &str = "scope";
 
 /// Enqueues a changed namespace if it is gone or [`is_affected`]. Also enqueues the class in its label, because that
 /// class may need its finalizer now.
-pub fn on_change(context: &Context, change: &Change) {
+pub(crate) fn on_change(context: &Context, change: &Change) {
     let namespace = context.namespace(&change.namespace);
     context.homes.on_change(&change.namespace, namespace.as_deref());
 
@@ -39,7 +39,7 @@ pub fn on_change(context: &Context, change: &Change) {
 }
 
 /// Whether a namespace requests a class, is selected by a class, has a binding (readable or not), or has our finalizer.
-pub fn is_affected(context: &Context, namespace: &WatchedNamespace) -> bool {
+pub(crate) fn is_affected(context: &Context, namespace: &WatchedNamespace) -> bool {
     let has_finalizer = namespace.finalizers().iter().any(|finalizer| finalizer == names::FINALIZER);
     let has_class_label = namespace.labels().contains_key(names::CLASS_LABEL);
     has_class_label
@@ -50,12 +50,12 @@ pub fn is_affected(context: &Context, namespace: &WatchedNamespace) -> bool {
 
 /// Drops the retry state of a namespace that was deleted or left the scope (scope.md S32). If it comes back, the state
 /// is built again.
-pub fn forget(context: &Context, name: &str) {
+pub(crate) fn forget(context: &Context, name: &str) {
     context.retry_state.forget(name);
 }
 
 /// Logs if the selector is empty, because that may be a mistake in the configuration.
-pub fn log_empty_selector(settings: &Settings) {
+pub(crate) fn log_empty_selector(settings: &Settings) {
     if settings.config.scope.is_empty_selector() {
         tracing::info!("scope.namespaceSelector is {{}}: every namespace is managed");
     }
@@ -85,7 +85,7 @@ pub(crate) fn count_managed_and_left(context: &Context) {
 }
 
 /// Updates the gauge of namespaces in our scope that another instance manages (scope.md S35).
-pub fn count_other_instances(context: &Context) {
+pub(crate) fn count_other_instances(context: &Context) {
     let scope = context.scope.handle().load_full();
     let settings = context.settings();
     let mut counts = HashMap::<String, i64>::new();

@@ -31,7 +31,7 @@ use crate::{
 const RETRY: Duration = Duration::from_secs(30);
 
 /// Records a new version of a class, or that it was deleted. Enqueues the namespaces whose class label must change.
-pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
+pub(crate) fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
     let settings = context.settings();
     let new_selector = class.and_then(|class| selecting(&context.classes, &settings, class));
     // Only an active class can release the namespaces that it no longer selects.

@@ -48,7 +48,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// Another installation leads, or the controller has no permission to check.
-pub async fn ensure_none(context: &Context) -> Result<(), DuplicateInstance> {
+pub(crate) async fn ensure_none(context: &Context) -> Result<(), DuplicateInstance> {
     loop {
         match duplicate_of(context).await {
             Ok(None) => return Ok(()),

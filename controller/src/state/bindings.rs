@@ -15,7 +15,7 @@ use kube::{Api, Client, ResourceExt, core::ObjectMeta};
 use nsclass_shared::{api::NamespaceClassBinding, mutex::lock, runtime::GetIfExists};
 use thiserror::Error;
 
-pub use guarded::Guarded;
+pub(crate) use guarded::Guarded;
 use guarded::Unreadable;
 
 /// How long the write of a binding is deferred at most. A large edit of a class can take minutes. If the leader stops
@@ -108,17 +108,17 @@ impl Bindings {
 
     /// Calls `inspect` with the binding of a namespace, without a copy. Returns `None` if there is no readable binding.
     /// `inspect` must not call methods of `Bindings`, because that would deadlock.
-    pub fn read<R>(&self, namespace: &str, inspect: impl FnOnce(&NamespaceClassBinding) -> R) -> Option<R> {
+    pub(crate) fn read<R>(&self, namespace: &str, inspect: impl FnOnce(&NamespaceClassBinding) -> R) -> Option<R> {
         self.cache().known.get(namespace).and_then(CachedBinding::binding).map(|binding| inspect(binding))
     }
 
     /// Calls `inspect` with each readable binding. `inspect` must not call methods of `Bindings`.
-    pub fn visit(&self, mut inspect: impl FnMut(&NamespaceClassBinding)) {
+    pub(crate) fn visit(&self, mut inspect: impl FnMut(&NamespaceClassBinding)) {
         self.cache().known.values().filter_map(CachedBinding::binding).for_each(|binding| inspect(binding));
     }
 
     /// The namespaces whose binding cannot be decoded.
-    pub fn damaged(&self) -> Vec<String> {
+    pub(crate) fn damaged(&self) -> Vec<String> {
         let cache = self.cache();
         let damaged = cache.known.iter().filter(|(_, known)| matches!(known.content, Content::Damaged(_)));
         damaged.map(|(namespace, _)| namespace.clone()).collect()
@@ -126,7 +126,7 @@ impl Bindings {
 
     /// Takes a version that the watch reports. Returns whether another client wrote it, so that the namespace must be
     /// reconciled. While we write the binding that is unknown, and [`Self::wrote`] reports newer changes instead.
-    pub fn observe(&self, seen: Guarded) -> bool {
+    pub(crate) fn observe(&self, seen: Guarded) -> bool {
         let mut cache = self.cache();
         let namespace = seen.name_any();
         let seen = CachedBinding::seen(seen);
@@ -164,7 +164,7 @@ impl Bindings {
     }
 
     /// Handles the deletion of a binding. A binding that we created since then is kept.
-    pub fn observe_deleted(&self, gone: &Guarded) {
+    pub(crate) fn observe_deleted(&self, gone: &Guarded) {
         let mut cache = self.cache();
         let namespace = gone.name_any();
         if cache.known.get(&namespace).is_some_and(|known| known.uid() == gone.uid().as_deref()) {
@@ -174,7 +174,7 @@ impl Bindings {
 
     /// Drops the bindings that are missing in a new list, and returns their namespaces. They were deleted, or are so
     /// new that the next write detects it.
-    pub fn relisted(&self, listed: &HashSet<String>) -> Vec<String> {
+    pub(crate) fn relisted(&self, listed: &HashSet<String>) -> Vec<String> {
         self.cache().before_list = HashMap::new();
         self.cache()
             .known
@@ -184,12 +184,12 @@ impl Bindings {
     }
 
     /// Must be called before a write. Call [`Self::wrote`] or [`Self::write_failed`] after it.
-    pub fn write_begins(&self, namespace: &str) {
+    pub(crate) fn write_begins(&self, namespace: &str) {
         self.cache().writing.insert(namespace.to_owned());
     }
 
     /// Records our write. Returns whether the watch already reported a newer change by another client.
-    pub fn wrote(&self, binding: Arc<NamespaceClassBinding>) -> bool {
+    pub(crate) fn wrote(&self, binding: Arc<NamespaceClassBinding>) -> bool {
         let mut cache = self.cache();
         let namespace = binding.name_any();
         let ours = CachedBinding::of(binding);
@@ -202,13 +202,13 @@ impl Bindings {
     }
 
     /// Records that a write failed or that its result is unknown.
-    pub fn write_failed(&self, namespace: &str) {
+    pub(crate) fn write_failed(&self, namespace: &str) {
         self.cache().writing.remove(namespace);
     }
 
     /// Keeps a binding that is to be written later. Returns `false` if it must be written now: one of this namespace
     /// has waited too long already, or another client changed it.
-    pub fn defer(&self, binding: &Arc<NamespaceClassBinding>) -> bool {
+    pub(crate) fn defer(&self, binding: &Arc<NamespaceClassBinding>) -> bool {
         let mut cache = self.cache();
         let mut unwritten = CachedBinding::of(binding.clone());
         let Some(known) = cache.known.get_mut(&binding.name_any()) else { return false };
@@ -222,7 +222,7 @@ impl Bindings {
     }
 
     /// The namespaces whose binding waits to be written; only those that have waited too long if `busy`.
-    pub fn due(&self, busy: bool) -> Vec<String> {
+    pub(crate) fn due(&self, busy: bool) -> Vec<String> {
         let is_due = |since: Instant| !busy || since.elapsed() >= LONGEST_DEFERRAL;
         let cache = self.cache();
         let due = cache.known.iter().filter(|(_, known)| known.deferred.is_some_and(is_due));
@@ -230,7 +230,7 @@ impl Bindings {
     }
 
     /// The binding of a namespace, if it waits to be written.
-    pub fn deferred(&self, namespace: &str) -> Option<Arc<NamespaceClassBinding>> {
+    pub(crate) fn deferred(&self, namespace: &str) -> Option<Arc<NamespaceClassBinding>> {
         self.cache()
             .known
             .get(namespace)
@@ -240,7 +240,7 @@ impl Bindings {
     }
 
     /// Records that we deleted a binding.
-    pub fn deleted(&self, binding: &NamespaceClassBinding) {
+    pub(crate) fn deleted(&self, binding: &NamespaceClassBinding) {
         // If it is missing, the watch has already reported the deletion.
         if let Some(known) = self.cache().known.get_mut(&binding.name_any()) {
             known.delete();
@@ -252,7 +252,7 @@ impl Bindings {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn refresh(&self, client: &Client, namespace: &str) -> Result<(), kube::Error> {
+    pub(crate) async fn refresh(&self, client: &Client, namespace: &str) -> Result<(), kube::Error> {
         let before = self.cache().known.get(namespace).map(|known| known.version);
         let live = Api::<Guarded>::all(client.clone()).get_if_exists(namespace).await?.map(CachedBinding::seen);
         let mut cache = self.cache();

@@ -3,7 +3,7 @@
 mod lookups;
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
+    collections::{BTreeSet, HashMap},
     sync::{Arc, Mutex},
 };
 
@@ -14,19 +14,15 @@ use kube::{
     runtime::reflector::{ObjectRef, Store},
 };
 use nsclass_shared::{
-    api::{Assessment, NamespaceClass},
+    api::NamespaceClass,
     catalog::{Catalog, ParsedClass},
-    class::{CompiledClass, copy::Source, guarded::GuardedKeys},
-    config::Settings,
+    class::{CompiledClass, copy::Source},
     identity::Gvk,
     mutex::lock,
     names,
     rollout::undo::UndoMark,
     runtime::{Scopes, ServedKinds},
-    scope::Selector,
 };
-pub use nsclass_shared::{catalog::has_finalizer, reconcile::namespace::Target};
-use serde_json::Value;
 
 use super::{revisions::Revisions, sources::Sources};
 use crate::api::requests;
@@ -54,14 +50,14 @@ struct CachedClass {
 
 impl Classes {
     /// Reads from the store that the watch fills.
-    pub fn new(client: Client, watched: Store<DynamicObject>) -> Self {
+    pub(crate) fn new(client: Client, watched: Store<DynamicObject>) -> Self {
         let resource = ApiResource::erase::<NamespaceClass>(&());
         let revisions = Revisions::new(client.clone());
         Self { client, watched, resource, cache: Mutex::default(), sources: Sources::default(), revisions }
     }
 
     /// The store that the watch fills.
-    pub fn watched(&self) -> &Store<DynamicObject> {
+    pub(crate) fn watched(&self) -> &Store<DynamicObject> {
         &self.watched
     }
 
@@ -71,58 +67,24 @@ impl Classes {
     }
 
     /// The kinds of a class's items. Empty if the class cannot be read.
-    pub fn gvks(&self, object: &DynamicObject) -> Vec<Gvk> {
+    pub(crate) fn gvks(&self, object: &DynamicObject) -> Vec<Gvk> {
         self.parsed(object).compiled.as_ref().map(|compiled| gvks(compiled).collect()).unwrap_or_default()
     }
 
-    /// The condition `Accepted` of a class.
-    ///
-    /// # Errors
-    /// As [`Self::state`].
-    pub async fn verdict(
-        &self,
-        object: &DynamicObject,
-        kinds: &ServedKinds,
-        settings: &Settings,
-    ) -> Result<Assessment, kube::Error> {
-        let class = self.composed(object, &settings.guarded);
-        Ok(class.accepted(settings, &kinds_of(&class, kinds).await?))
-    }
-
     /// The classes with an item that copies this object, also in an earlier revision that namespaces have.
-    pub fn that_copy(&self, source: &Source) -> Vec<String> {
+    pub(crate) fn that_copy(&self, source: &Source) -> Vec<String> {
         let all: BTreeSet<_> =
             Catalog::that_copy(self, source).into_iter().chain(self.revisions.that_copy(source)).collect();
         all.into_iter().collect()
     }
 
-    /// The namespaces that get an edit of a class first.
-    pub fn canary(&self, object: &DynamicObject) -> Option<Selector> {
-        self.parsed(object).compiled.ok()?.canary().cloned()
-    }
-
-    /// The `namespaceSelector` of a class.
-    pub fn selector(&self, object: &DynamicObject) -> Option<Selector> {
-        self.parsed(object).compiled.ok()?.selector().cloned()
-    }
-
     /// The names of a class and of all classes that it includes, whether they exist or not.
-    pub fn included_in(&self, name: &str) -> BTreeSet<String> {
+    pub(crate) fn included_in(&self, name: &str) -> BTreeSet<String> {
         Catalog::included_in(self, name)
     }
 
-    /// A class with the items of the classes that it includes.
-    pub fn composed(&self, object: &DynamicObject, guarded: &GuardedKeys) -> ParsedClass {
-        Catalog::composed(self, object, guarded)
-    }
-
-    /// The specs of a class and of the classes that it includes, without what is not part of a revision.
-    pub fn specs(&self, name: &str) -> BTreeMap<String, Value> {
-        Catalog::specs(self, name)
-    }
-
     /// Drops the parsed form of a deleted class.
-    pub fn forget(&self, name: &str) {
+    pub(crate) fn forget(&self, name: &str) {
         lock(&self.cache).remove(name);
     }
 }
@@ -162,7 +124,7 @@ pub(crate) async fn kinds_of(class: &ParsedClass, kinds: &ServedKinds) -> Result
 ///
 /// # Errors
 /// The request failed, so this is unknown.
-pub async fn definition_is_going(client: &Client) -> Result<bool, kube::Error> {
+pub(crate) async fn definition_is_going(client: &Client) -> Result<bool, kube::Error> {
     let api: Api<CustomResourceDefinition> = Api::all(client.clone());
     let name = NamespaceClass::crd_name();
     match api.get_metadata(name).await {
@@ -174,7 +136,7 @@ pub async fn definition_is_going(client: &Client) -> Result<bool, kube::Error> {
 
 /// Drops unused metadata to save memory. It can be large: `kubectl apply` stores a copy of the whole class in an
 /// annotation.
-pub fn slim(class: &mut DynamicObject) {
+pub(crate) fn slim(class: &mut DynamicObject) {
     let metadata = &mut class.metadata;
     let used = [
         names::SUSPEND_ANNOTATION,

@@ -22,7 +22,7 @@ use crate::{
     },
 };
 
-pub use nsclass_shared::scope::WatchedNamespace;
+pub(crate) use nsclass_shared::scope::WatchedNamespace;
 
 /// The class that a namespace requests, or an empty string.
 pub(crate) fn class_or_empty(namespace: &WatchedNamespace) -> &str {
@@ -100,12 +100,12 @@ impl Listed {
 
 impl Context {
     /// A namespace as the watch last reported it.
-    pub fn namespace(&self, name: &str) -> Option<Arc<WatchedNamespace>> {
+    pub(crate) fn namespace(&self, name: &str) -> Option<Arc<WatchedNamespace>> {
         self.scope.handle().load().namespace(name).cloned()
     }
 
     /// The client for reads in managed namespaces.
-    pub fn scoped(&self) -> ScopedClient {
+    pub(crate) fn scoped(&self) -> ScopedClient {
         ScopedClient::new(self.client.clone(), self.scope.handle().clone())
     }
 

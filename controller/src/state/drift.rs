@@ -41,7 +41,7 @@ use suspects::Suspects;
 use unrecorded::Unrecorded;
 use versions::Versions;
 
-pub use object_state::ObjectState;
+pub(crate) use object_state::ObjectState;
 
 /// When to reconcile a namespace because of possible drift.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ pub enum Wake {
 
 impl Wake {
     /// Enqueues the namespace for that time.
-    pub fn enqueue(self, queue: &WorkQueue, namespace: &str) {
+    pub(crate) fn enqueue(self, queue: &WorkQueue, namespace: &str) {
         match self {
             Self::Now => queue.add(namespace),
             Self::At(at) => queue.add_at(namespace, at),
@@ -92,45 +92,50 @@ pub struct Drift {
 
 impl Drift {
     /// Records the inventory of a namespace. It is empty if the namespace has no managed objects.
-    pub fn set_inventory(&self, namespace: &str, inventory: &[InventoryEntry]) {
+    pub(crate) fn set_inventory(&self, namespace: &str, inventory: &[InventoryEntry]) {
         if lock(&self.in_use).set(namespace, inventory) {
             self.kinds_changed.send_modify(|count| *count += 1);
         }
     }
 
     /// The kinds of all objects in inventories, each with a version that an inventory names.
-    pub fn kinds(&self) -> BTreeMap<GroupKind, Gvk> {
+    pub(crate) fn kinds(&self) -> BTreeMap<GroupKind, Gvk> {
         lock(&self.in_use).kinds()
     }
 
     /// Notifies when [`Self::kinds`] changes.
-    pub fn kind_changes(&self) -> Receiver<u64> {
+    pub(crate) fn kind_changes(&self) -> Receiver<u64> {
         self.kinds_changed.subscribe()
     }
 
     /// Notifies when [`Self::group_changed`] is called. The number of that group increases.
-    pub fn group_changes(&self) -> Receiver<HashMap<String, u64>> {
+    pub(crate) fn group_changes(&self) -> Receiver<HashMap<String, u64>> {
         self.groups_changed.subscribe()
     }
 
     /// Records that a CRD of this group changed, so its kinds may be served differently.
-    pub fn group_changed(&self, group: &str) {
+    pub(crate) fn group_changed(&self, group: &str) {
         self.groups_changed.send_modify(|groups| *groups.entry(group.to_owned()).or_default() += 1);
     }
 
     /// Must be called when a reconcile of this namespace begins.
-    pub fn pass_begins(&self, namespace: &str) -> PossibleDrift {
+    pub(crate) fn pass_begins(&self, namespace: &str) -> PossibleDrift {
         lock(&self.suspects).begin(namespace, Instant::now())
     }
 
     /// Must be called when the reconcile ends. `report` is `None` if it did nothing. Returns when the next one is due.
-    pub fn pass_ended(&self, namespace: &str, report: Option<&Report>, status: Option<&BindingStatus>) -> Option<Wake> {
+    pub(crate) fn pass_ended(
+        &self,
+        namespace: &str,
+        report: Option<&Report>,
+        status: Option<&BindingStatus>,
+    ) -> Option<Wake> {
         let inventory = status.map_or(&[][..], |status| &status.inventory);
         lock(&self.suspects).end(namespace, report, inventory, Instant::now())
     }
 
     /// Which kinds of an inventory are being watched, and which are unreachable.
-    pub fn coverage(&self, inventory: &[InventoryEntry]) -> Coverage {
+    pub(crate) fn coverage(&self, inventory: &[InventoryEntry]) -> Coverage {
         lock(&self.watch_states).coverage(inventory)
     }
 
@@ -141,29 +146,29 @@ impl Drift {
     }
 
     /// Records that a watch has a complete list of the kind. Returns whether it had none before.
-    pub fn listed(&self, kind: &GroupKind) -> bool {
+    pub(crate) fn listed(&self, kind: &GroupKind) -> bool {
         lock(&self.watch_states).listed(kind)
     }
 
     /// Records that the API server of the kind is unavailable. Returns `true` once, when this has lasted so long that
     /// its objects count as unreachable.
-    pub fn became_unreachable(&self, kind: &GroupKind) -> bool {
+    pub(crate) fn became_unreachable(&self, kind: &GroupKind) -> bool {
         lock(&self.watch_states).unavailable(kind, Instant::now())
     }
 
     /// Records that the kind is no longer watched.
-    pub fn unwatched(&self, kind: &GroupKind) {
+    pub(crate) fn unwatched(&self, kind: &GroupKind) {
         lock(&self.watch_states).forget(kind);
     }
 
     /// Drops the state of a namespace without managed objects.
-    pub fn forget(&self, namespace: &str) {
+    pub(crate) fn forget(&self, namespace: &str) {
         self.versions.forget(namespace);
         lock(&self.suspects).forget(namespace);
     }
 
     /// Handles a state that a watch reported. Returns when the namespace must be reconciled, if it must.
-    pub fn observed(
+    pub(crate) fn observed(
         &self,
         namespace: &str,
         object: &ObjectIdentity,
@@ -177,7 +182,7 @@ impl Drift {
     }
 
     /// The namespace that a cluster-scoped object was created for.
-    pub fn owner_of(&self, object: &ObjectIdentity) -> Option<String> {
+    pub(crate) fn owner_of(&self, object: &ObjectIdentity) -> Option<String> {
         lock(&self.in_use).owner_of(object)
     }
 }

@@ -100,7 +100,7 @@ impl Receivers {
 
 impl Events {
     /// Creates empty queues.
-    pub fn new(scope: ScopeHandle, counts: IntCounterVec) -> Self {
+    pub(crate) fn new(scope: ScopeHandle, counts: IntCounterVec) -> Self {
         let (warnings, warning_receiver) = channel(QUEUE_CAPACITY);
         let (others, other_receiver) = channel(QUEUE_CAPACITY);
         let (tenants, tenant_receiver) = channel(TENANT_QUEUE_CAPACITY);
@@ -115,7 +115,7 @@ impl Events {
     /// Queues the event of a reconcile, if it has one. Never waits. `class` is the name and UID of the class that the
     /// namespace has. `reason_before` is the reason of the binding's `Ready` condition before the reconcile, and
     /// `depth` the number of queued namespaces.
-    pub fn record_reconcile(
+    pub(crate) fn record_reconcile(
         &self,
         namespace: &str,
         class: Option<(&str, Option<String>)>,
@@ -153,7 +153,7 @@ impl Events {
     }
 
     /// Queues an event about any object. Never waits.
-    pub fn record(&self, about: ObjectReference, reason: &str, is_warning: bool, note: String) {
+    pub(crate) fn record(&self, about: ObjectReference, reason: &str, is_warning: bool, note: String) {
         self.enqueue(Pending { about, class: None, summary: summary_of(reason, "Reconcile", is_warning, note) });
     }
 
@@ -168,7 +168,7 @@ impl Events {
     ///
     /// # Errors
     /// Another task already writes events.
-    pub async fn write(
+    pub(crate) async fn write(
         &self,
         client: Client,
         instance: String,

@@ -32,7 +32,7 @@ pub struct Rules {
 
 impl Gate {
     /// Why a namespace waits for a licence, or `None` if it does not wait.
-    pub fn why_waiting(&self, created: Option<Timestamp>, has_class: bool) -> Option<String> {
+    pub(crate) fn why_waiting(&self, created: Option<Timestamp>, has_class: bool) -> Option<String> {
         let rules = self.rules.load();
         let Rules { mode, installed, documents } = rules.as_deref()?;
         let state = state(documents, Timestamp::now());

@@ -22,7 +22,7 @@ use tokio::{
 
 use nsclass_shared::mutex::lock;
 
-pub use keys::Keys;
+pub(crate) use keys::Keys;
 
 /// How long a key waits if it is added for a time that has passed.
 const PAUSE_IF_OVERDUE: Duration = Duration::from_secs(1);
@@ -36,25 +36,25 @@ pub struct WorkQueue {
 
 impl WorkQueue {
     /// See [`Keys::open`].
-    pub fn open(&self) {
+    pub(crate) fn open(&self) {
         self.keys().open();
     }
 
     /// See [`Keys::add`].
-    pub fn add(&self, key: &str) {
+    pub(crate) fn add(&self, key: &str) {
         self.keys().add(key);
         self.changed.notify_one();
     }
 
     /// See [`Keys::add_to`].
-    pub fn add_to(&self, flow: &str, key: &str) {
+    pub(crate) fn add_to(&self, flow: &str, key: &str) {
         self.keys().add_to(flow, key);
         self.changed.notify_one();
     }
 
     /// See [`Keys::add_at`]. If the time has passed, the key waits a second. Otherwise a reconcile that always asks for
     /// the same time would run without a pause (class.md C31).
-    pub fn add_at(&self, key: &str, at: Instant) {
+    pub(crate) fn add_at(&self, key: &str, at: Instant) {
         let now = Instant::now();
         let at = if at > now { at } else { now + PAUSE_IF_OVERDUE };
         self.keys().add_at(key, at);
@@ -89,12 +89,12 @@ impl WorkQueue {
     }
 
     /// See [`Keys::begin`].
-    pub fn begin(&self, key: &str) -> bool {
+    pub(crate) fn begin(&self, key: &str) -> bool {
         self.keys().begin(key)
     }
 
     /// See [`Keys::is_followed`].
-    pub fn is_followed(&self, key: &str) -> bool {
+    pub(crate) fn is_followed(&self, key: &str) -> bool {
         self.keys().is_followed(key)
     }
 
@@ -104,18 +104,18 @@ impl WorkQueue {
     }
 
     /// See [`Keys::is_busy`].
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         self.keys().is_busy()
     }
 
     /// See [`Keys::done`].
-    pub fn done(&self, key: &str) {
+    pub(crate) fn done(&self, key: &str) {
         self.keys().done(key);
         self.changed.notify_one();
     }
 
     /// See [`Keys::depth`].
-    pub fn depth(&self) -> usize {
+    pub(crate) fn depth(&self) -> usize {
         self.keys().depth()
     }
 

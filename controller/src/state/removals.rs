@@ -22,32 +22,28 @@ impl Removals {
     }
 
     /// See [`Paces::ask`].
-    pub fn ask(&self, namespace: &str, class: &str, having: impl FnOnce() -> usize, percent: u8) -> Option<Timestamp> {
+    pub(crate) fn ask(
+        &self,
+        namespace: &str,
+        class: &str,
+        having: impl FnOnce() -> usize,
+        percent: u8,
+    ) -> Option<Timestamp> {
         lock(&self.0).ask(namespace, class, having, percent, Timestamp::now())
     }
 
     /// See [`Paces::reconciled`].
-    pub fn reconciled(&self, namespace: &str, pass: &Progress) -> Option<String> {
+    pub(crate) fn reconciled(&self, namespace: &str, pass: &Progress) -> Option<String> {
         lock(&self.0).reconciled(namespace, pass)
     }
 
-    /// See [`Paces::turn_ended`].
-    pub fn turn_ended(&self, namespace: &str, has_deleted: bool) {
-        lock(&self.0).turn_ended(namespace, has_deleted);
-    }
-
-    /// See [`Paces::is_through`].
-    pub fn is_through(&self, namespace: &str) -> Option<String> {
-        lock(&self.0).is_through(namespace)
-    }
-
     /// See [`Paces::waits`].
-    pub fn waits(&self, class: &str) -> Option<Waits> {
+    pub(crate) fn waits(&self, class: &str) -> Option<Waits> {
         lock(&self.0).waits(class)
     }
 
     /// See [`Paces::waiting`].
-    pub fn waiting(&self) -> usize {
+    pub(crate) fn waiting(&self) -> usize {
         lock(&self.0).waiting()
     }
 }

@@ -17,11 +17,11 @@ use super::{failed_writes::FailedWrites, ranges::Ranges};
 
 /// The longest pause between two attempts, without jitter. With jitter it is at most a minute, so that a fix by a user
 /// takes effect soon.
-pub const LONGEST_PAUSE: Duration = Duration::from_secs(48);
+pub(crate) const LONGEST_PAUSE: Duration = Duration::from_secs(48);
 const BACKOFF: Backoff = Backoff { first: Duration::from_millis(500), longest: LONGEST_PAUSE };
 
 /// The pause after `failures` in a row. It doubles from half a second up to [`LONGEST_PAUSE`], with a jitter of 25 %.
-pub fn pause(failures: u32, random: u64) -> Duration {
+pub(crate) fn pause(failures: u32, random: u64) -> Duration {
     jittered(BACKOFF.after(failures), 25, random)
 }
 
@@ -62,13 +62,13 @@ pub struct RetryState {
 
 impl RetryState {
     /// Creates an empty state. Live objects are checked once every `period`.
-    pub fn new(period: Duration) -> Self {
+    pub(crate) fn new(period: Duration) -> Self {
         Self { period, entries: Mutex::new(HashMap::new()), failed_writes: FailedWrites::default() }
     }
 
     /// Whether the periodic check is due. If it is, schedules the next one. The first check of each namespace is at a
     /// random time in the second half of the period, so that a restart does not check all namespaces at once.
-    pub fn is_check_due(&self, namespace: &str, now: Instant) -> bool {
+    pub(crate) fn is_check_due(&self, namespace: &str, now: Instant) -> bool {
         let next = now + jittered(self.period, 10, random());
         let mut entries = self.entries();
         let Some(entry) = entries.get_mut(namespace) else {
@@ -86,18 +86,18 @@ impl RetryState {
     }
 
     /// Makes the periodic check due now.
-    pub fn check_now(&self, namespace: &str) {
+    pub(crate) fn check_now(&self, namespace: &str) {
         let now = Instant::now();
         self.entries().entry(namespace.to_owned()).or_insert_with(|| NamespaceState::new(now)).next_check = now;
     }
 
     /// When the next periodic check is due.
-    pub fn next_check(&self, namespace: &str) -> Option<Instant> {
+    pub(crate) fn next_check(&self, namespace: &str) -> Option<Instant> {
         self.entries().get(namespace).map(|entry| entry.next_check)
     }
 
     /// Records the end of a reconcile. Returns the number of failures in a row.
-    pub fn count_failures(&self, namespace: &str, retry: bool) -> u32 {
+    pub(crate) fn count_failures(&self, namespace: &str, retry: bool) -> u32 {
         let mut entries = self.entries();
         let entry =
             entries.entry(namespace.to_owned()).or_insert_with(|| NamespaceState::new(Instant::now() + self.period));
@@ -152,14 +152,14 @@ impl RetryState {
     }
 
     /// Makes the next reconcile search for objects by label.
-    pub fn search(&self, namespace: &str) {
+    pub(crate) fn search(&self, namespace: &str) {
         if let Some(entry) = self.entries().get_mut(namespace) {
             entry.search = SearchState::Due;
         }
     }
 
     /// Whether the next reconcile must search for objects by label.
-    pub fn needs_search(&self, namespace: &str) -> bool {
+    pub(crate) fn needs_search(&self, namespace: &str) -> bool {
         self.entries().get(namespace).is_some_and(|entry| entry.search != SearchState::NotNeeded)
     }
 
@@ -182,14 +182,14 @@ impl RetryState {
     }
 
     /// Records the API groups that a namespace waits for.
-    pub fn waits_for(&self, namespace: &str, groups: BTreeSet<String>) {
+    pub(crate) fn waits_for(&self, namespace: &str, groups: BTreeSet<String>) {
         if let Some(entry) = self.entries().get_mut(namespace) {
             entry.waits_for = groups;
         }
     }
 
     /// The namespaces that wait for this API group. Resets their backoff.
-    pub fn waiting_for(&self, group: &str) -> Vec<String> {
+    pub(crate) fn waiting_for(&self, group: &str) -> Vec<String> {
         let mut entries = self.entries();
         let waiting = entries.iter_mut().filter(|(_, entry)| entry.waits_for.contains(group));
         waiting
@@ -201,7 +201,7 @@ impl RetryState {
     }
 
     /// Drops the state of a namespace.
-    pub fn forget(&self, namespace: &str) {
+    pub(crate) fn forget(&self, namespace: &str) {
         self.entries().remove(namespace);
     }
 

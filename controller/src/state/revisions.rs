@@ -47,7 +47,7 @@ struct CachedRevision {
 
 impl Revisions {
     /// Reads and writes with this client.
-    pub fn new(client: Client) -> Self {
+    pub(crate) fn new(client: Client) -> Self {
         Self { client, cache: Mutex::default() }
     }
 
@@ -134,21 +134,8 @@ impl Revisions {
 
     /// Stores `specs` as the latest revision of a class. Deletes old revisions, except those that are `used`.
     ///
-    /// # Errors
-    /// A request failed.
-    pub async fn record(
-        &self,
-        namespace: &str,
-        class: &str,
-        revision: Revision,
-        specs: &BTreeMap<String, Value>,
-        used: &BTreeSet<Revision>,
-    ) -> Result<(), kube::Error> {
-        self.store_as_latest(namespace, class, revision, specs, used, None).await
-    }
-
-    /// Like [`Self::record`], and also writes the `wanted` annotations, in the same request as the new number. After a
-    /// crash, a newest revision without them would count as finished.
+    /// The `wanted` annotations are written in the same request as the new number. After a crash, a newest revision
+    /// without them would count as finished.
     async fn store_as_latest(
         &self,
         namespace: &str,

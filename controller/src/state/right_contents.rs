@@ -22,7 +22,7 @@ pub struct RightContents {
 
 impl RightContents {
     /// The hash of a content and its manifest.
-    pub fn hash(&self, content: impl Hash) -> u64 {
+    pub(crate) fn hash(&self, content: impl Hash) -> u64 {
         self.key.hash_one(content)
     }
 
@@ -32,7 +32,7 @@ impl RightContents {
     }
 
     /// Records that the content matches its manifest.
-    pub fn add(&self, hash: u64) {
+    pub(crate) fn add(&self, hash: u64) {
         let mut hashes = lock(&self.hashes);
         if hashes.len() >= MAX_REMEMBERED {
             hashes.clear();

@@ -19,24 +19,24 @@ pub struct SelectingClasses {
 
 impl SelectingClasses {
     /// Whether a class selects a namespace with these labels.
-    pub fn select(&self, labels: &BTreeMap<String, String>) -> bool {
+    pub(crate) fn select(&self, labels: &BTreeMap<String, String>) -> bool {
         self.matching(labels).next().is_some()
     }
 
     /// The names of the classes that select a namespace with these labels.
-    pub fn matching(&self, labels: &BTreeMap<String, String>) -> impl Iterator<Item = String> {
+    pub(crate) fn matching(&self, labels: &BTreeMap<String, String>) -> impl Iterator<Item = String> {
         let matching = |class: &&Selecting| class.selector.matches(labels);
         lock(&self.classes).values().filter(matching).map(|class| class.name.clone()).collect::<Vec<_>>().into_iter()
     }
 
     /// Records whether a class is accepted and not suspended. Returns whether it was.
-    pub fn set_active(&self, class: &str, is_active: bool) -> bool {
+    pub(crate) fn set_active(&self, class: &str, is_active: bool) -> bool {
         let mut active = lock(&self.active);
         if is_active { !active.insert(class.to_owned()) } else { active.remove(class) }
     }
 
     /// The classes by name.
-    pub fn classes(&self) -> MutexGuard<'_, BTreeMap<String, Selecting>> {
+    pub(crate) fn classes(&self) -> MutexGuard<'_, BTreeMap<String, Selecting>> {
         lock(&self.classes)
     }
 }

@@ -28,7 +28,7 @@ pub struct Sources {
 
 impl Sources {
     /// The content of these sources. Waits for the first response of the API server about each.
-    pub async fn read(&self, sources: BTreeSet<Source>) -> copy::Sources {
+    pub(crate) async fn read(&self, sources: BTreeSet<Source>) -> copy::Sources {
         let mut all = copy::Sources::new();
         for source in sources {
             let mut receiver = self.subscribe(&source);
@@ -57,17 +57,17 @@ impl Sources {
     }
 
     /// The sources that somebody needs.
-    pub fn known(&self) -> Vec<Source> {
+    pub(crate) fn known(&self) -> Vec<Source> {
         lock(&self.known).keys().cloned().collect()
     }
 
     /// Forgets a source that no class copies any more.
-    pub fn forget(&self, source: &Source) {
+    pub(crate) fn forget(&self, source: &Source) {
         lock(&self.known).remove(source);
     }
 
     /// Records what a watch found. Returns whether existing copies are outdated.
-    pub fn record(&self, source: &Source, new: SourceResult) -> bool {
+    pub(crate) fn record(&self, source: &Source, new: SourceResult) -> bool {
         let known = lock(&self.known);
         let Some(sender) = known.get(source) else { return false };
         let mut are_copies_outdated = false;

@@ -10,7 +10,7 @@ use crate::state::queue::WorkQueue;
 
 /// Calls `handle` with each key of `queue` until shutdown. A call in progress is completed. If `handle` panics, this
 /// counts it, calls `panicked` with the key, and continues. Locks that the panic poisoned can still be used.
-pub async fn work<R: Future<Output = ()>>(
+pub(crate) async fn work<R: Future<Output = ()>>(
     queue: &WorkQueue,
     panics: &IntCounter,
     shutdown: &CancellationToken,
@@ -28,7 +28,7 @@ pub async fn work<R: Future<Output = ()>>(
 }
 
 /// Runs `handle` for a key that was taken from `queue`, as [`work`] does.
-pub async fn handle_one(
+pub(crate) async fn handle_one(
     queue: &WorkQueue,
     panics: &IntCounter,
     key: &str,

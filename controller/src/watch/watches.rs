@@ -21,8 +21,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::state::context::{Context, WatchedDefinition};
 
-pub use binding_watch::BindingWatch;
-pub use class_watch::{ClassWatch, enqueue_users};
+pub(crate) use binding_watch::BindingWatch;
+pub(crate) use class_watch::{ClassWatch, enqueue_users};
 
 /// A watch of one kind.
 pub struct WatchTask {
@@ -68,7 +68,7 @@ impl WatchTask {
 }
 
 /// Enqueues every namespace that requests a class.
-pub fn enqueue_labelled(context: &Context) {
+pub(crate) fn enqueue_labelled(context: &Context) {
     for namespace in context.scope.handle().load_full().namespaces() {
         if let Some(class) = namespace.labels().get(names::CLASS_LABEL) {
             context.namespace_queue.add_to(class, &namespace.name_any());
@@ -83,7 +83,7 @@ fn enqueue_bound(context: &Context) {
 
 /// Enqueues all classes, and all namespaces that have or request a class. This includes namespaces whose binding cannot
 /// be read.
-pub fn enqueue_everything(context: &Context) {
+pub(crate) fn enqueue_everything(context: &Context) {
     context.scope.notify_of_all();
     enqueue_bound(context);
     for namespace in context.bindings.damaged() {
@@ -107,7 +107,7 @@ fn enqueue_namespaces(context: &Context, class: &str) {
 }
 
 /// Handles a change of a CRD: enqueues the namespaces that wait for its API group.
-pub fn on_crd(context: &Context, event: Event<WatchedDefinition>) {
+pub(crate) fn on_crd(context: &Context, event: Event<WatchedDefinition>) {
     let (crd, removed) = match event {
         Event::Apply(crd) => (crd, false),
         Event::Delete(crd) => (crd, true),

@@ -12,8 +12,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-pub(crate) use failures::FailedItem;
-pub use failures::Failures;
+pub(crate) use failures::{FailedItem, Failures};
 
 use super::{Exception, FieldEntry, Host, OnDelete, OptOutDelay, Revision, condition::MAX_CONDITIONS};
 use crate::{
@@ -22,7 +21,7 @@ use crate::{
 };
 
 /// The most objects that one binding can record. When a class changes, old and new objects count together.
-pub const MAX_INVENTORY: usize = 300;
+pub(crate) const MAX_INVENTORY: usize = 300;
 
 /// Which class's objects are in the namespace.
 //
@@ -261,7 +260,7 @@ impl NamespaceClassBinding {
     }
 
     /// The previous class of each object and field that waits to be removed.
-    pub fn waiting_classes(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn waiting_classes(&self) -> impl Iterator<Item = &str> {
         let inventory = self.status.iter().flat_map(|status| &status.inventory);
         let fields = self.status.iter().flat_map(|status| &status.fields).map(|entry| entry.class.as_str());
         inventory.map(|entry| entry.class.as_str()).chain(fields).filter(|class| !class.is_empty())
@@ -318,7 +317,7 @@ pub struct ObjectsGone {
 
 impl ObjectsGone {
     /// A removal that is due `delay` from now.
-    pub fn after(now: Timestamp, delay: OptOutDelay) -> Self {
+    pub(crate) fn after(now: Timestamp, delay: OptOutDelay) -> Self {
         // invariant: a delay is at most 30 days, and no clock of ours is within 30 days of the year 9999.
         let at = now.saturating_add(SignedDuration::try_from(delay.0).unwrap_or(SignedDuration::ZERO)).unwrap_or(now);
         Self { since: Time(now), at: Time(at), class_deleted: false }

@@ -20,7 +20,7 @@ pub fn crds() -> Vec<CustomResourceDefinition> {
 }
 
 /// The kinds of write-back, in the order in which they refer to each other.
-pub fn writeback_crds() -> Vec<CustomResourceDefinition> {
+pub(crate) fn writeback_crds() -> Vec<CustomResourceDefinition> {
     [GitProvider::crd(), GitTarget::crd(), WatchRule::crd(), ClusterWatchRule::crd()].map(polished).into()
 }
 
@@ -31,7 +31,7 @@ pub fn namespace_class_crd() -> CustomResourceDefinition {
 
 /// `namespaceclassbindings.nsclass.io`, without the status subresource. With it, the API server would drop a status
 /// that is sent with a create, and each change would take two writes, which are not atomic.
-pub fn namespace_class_binding_crd() -> CustomResourceDefinition {
+pub(crate) fn namespace_class_binding_crd() -> CustomResourceDefinition {
     let mut crd = polished(NamespaceClassBinding::crd());
     for version in &mut crd.spec.versions {
         version.subresources = None;

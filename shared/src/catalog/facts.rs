@@ -22,13 +22,13 @@ pub struct ClassFacts {
 impl ClassFacts {
     /// The settings of an earlier revision, for a namespace that already has it.
     #[must_use]
-    pub fn seen_in(self, status: Option<&BindingStatus>) -> Self {
+    pub(crate) fn seen_in(self, status: Option<&BindingStatus>) -> Self {
         let generation = status.and_then(|status| status.observed_class_generation).unwrap_or_default();
         Self { generation, ..self }
     }
 
     /// The settings of this generation of a class.
-    pub fn of_spec(generation: i64, spec: &ClassSpec) -> Self {
+    pub(crate) fn of_spec(generation: i64, spec: &ClassSpec) -> Self {
         Self {
             generation,
             revision: None,

@@ -7,7 +7,7 @@ use serde_json::Value;
 /// Most levels of nested maps and lists in one manifest.
 pub const MAX_LEVELS: usize = 64;
 /// Most bytes of one object, as compact JSON.
-pub const MAX_OBJECT_BYTES: usize = 256 * 1024;
+pub(crate) const MAX_OBJECT_BYTES: usize = 256 * 1024;
 /// Most bytes of all objects of a class for one namespace, as compact JSON.
 pub const MAX_CLASS_BYTES: usize = 1024 * 1024;
 /// The limit of Kubernetes for the annotations of an object. Client-side `kubectl apply` stores the applied object in
@@ -21,11 +21,11 @@ pub const MAX_VALUES: usize = 100_000;
 /// Most bytes of the paths to all templates of a class. Each template stores its path, so templates that are deeply
 /// nested or have long keys take much more memory than their text. The limit allows about twenty thousand ordinary
 /// templates.
-pub const MAX_TEMPLATE_PATHS: usize = 4 * 1024 * 1024;
+pub(crate) const MAX_TEMPLATE_PATHS: usize = 4 * 1024 * 1024;
 
 /// The size of a value as compact JSON, in bytes. The value must not be deeply nested
 /// ([`Json::is_deeper_than`](crate::json::Json::is_deeper_than)).
-pub fn json_bytes(value: &Value) -> usize {
+pub(crate) fn json_bytes(value: &Value) -> usize {
     let mut counter = Counter(0);
     // Writing a `Value` fails only if the writer fails, and this one never does.
     let _ = serde_json::to_writer(&mut counter, value);

@@ -52,12 +52,12 @@ impl GuardedKeys {
 
     /// Adds the labels by which the scope selects namespaces.
     #[must_use]
-    pub fn with_scope(self, labels: impl IntoIterator<Item = String>) -> Self {
+    pub(crate) fn with_scope(self, labels: impl IntoIterator<Item = String>) -> Self {
         Self { of_scope: labels.into_iter().collect(), ..self }
     }
 
     /// Whether the scope selects namespaces by this label.
-    pub fn selects_scope(&self, label: &str) -> bool {
+    pub(crate) fn selects_scope(&self, label: &str) -> bool {
         self.of_scope.contains(label)
     }
 

@@ -171,7 +171,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// The namespaces that get it. A key of this selector is a label, or `.Inputs.NAME`.
-    pub fn when(&self) -> &Selector {
+    pub(crate) fn when(&self) -> &Selector {
         &self.when.selector
     }
 
@@ -229,7 +229,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// Whether its content or its condition depends on the input with this name.
-    pub fn reads_input(&self, name: &str) -> bool {
+    pub(crate) fn reads_input(&self, name: &str) -> bool {
         self.inputs().iter().any(|input| input.name == name)
     }
 
@@ -258,7 +258,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// The marked elements of its lists.
-    pub fn repeats(&self) -> &[Repeat] {
+    pub(crate) fn repeats(&self) -> &[Repeat] {
         &self.repeats
     }
 
@@ -334,7 +334,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// Its annotation `nsclass.io/on-delete`.
-    pub fn on_delete(&self) -> Option<OnDelete> {
+    pub(crate) fn on_delete(&self) -> Option<OnDelete> {
         match self.manifest.text(&["metadata", "annotations", ON_DELETE_ANNOTATION])? {
             "Orphan" => Some(OnDelete::Orphan),
             "Delete" => Some(OnDelete::Delete),

@@ -42,7 +42,7 @@ const EXCEPTIONS: [(&str, &str, NameRule); 9] = [
 
 impl NameRule {
     /// The rule for a kind.
-    pub fn of(kind: &Gvk) -> Self {
+    pub(crate) fn of(kind: &Gvk) -> Self {
         let found = EXCEPTIONS
             .iter()
             .find(|(group, name, _)| (*name == "*" || kind.kind == *name) && text::same(group, &kind.group));
@@ -50,7 +50,7 @@ impl NameRule {
     }
 
     /// Whether the name is valid.
-    pub fn admits(self, name: &str) -> bool {
+    pub(crate) fn admits(self, name: &str) -> bool {
         match self {
             Self::Subdomain => is_dns_subdomain(name),
             Self::ShortSubdomain => is_dns_subdomain(name) && name.len() <= 52,

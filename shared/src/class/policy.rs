@@ -16,8 +16,9 @@ mod entry;
 
 use std::fmt;
 
-pub use builtin::BuiltinDeny;
-pub use entry::{Entry, PolicyError};
+pub(crate) use builtin::BuiltinDeny;
+pub use entry::Entry;
+pub(crate) use entry::PolicyError;
 
 use crate::{
     class::{

@@ -234,7 +234,7 @@ impl RenderedObject {
     }
 
     /// Why the policy denies it, if it does.
-    pub fn denial(&self, policy: &Policy) -> Option<Finding> {
+    pub(crate) fn denial(&self, policy: &Policy) -> Option<Finding> {
         policy.finding(&self.item, &self.gvk, &self.manifest)
     }
 }

@@ -16,7 +16,7 @@ mod tiers;
 use std::collections::BTreeMap;
 
 pub use account::{account_review, implied_groups};
-pub use change::{MAX_RIGHTS, State, all_of, needed, needed_to_undo, to_suspend};
+pub use change::{State, all_of, needed, needed_to_undo, to_suspend};
 pub use missing::{Missing, missing};
 pub use tiers::unlisted_resource;
 

@@ -18,13 +18,15 @@ mod variable;
 use std::{fmt, sync::Arc};
 
 use crate::api::InputType;
-pub use error::{TemplateError, TemplateErrorKind};
-pub use evaluate::EvaluateError;
+pub use error::TemplateError;
+pub(crate) use error::TemplateErrorKind;
+pub(crate) use evaluate::EvaluateError;
 use function::Function;
 pub use helm::helm_block;
 pub(crate) use input::{Input, Operand};
 pub(crate) use values::Declarations;
-pub use variable::{Variable, VariableError};
+pub use variable::Variable;
+pub(crate) use variable::VariableError;
 
 /// The start of an expression.
 pub const OPEN: &str = "{{";
@@ -140,7 +142,7 @@ impl Template {
     }
 
     /// The text at the beginning of every result.
-    pub fn constant_prefix(&self) -> String {
+    pub(crate) fn constant_prefix(&self) -> String {
         self.segments.iter().map_while(Segment::constant).collect()
     }
 
@@ -150,7 +152,7 @@ impl Template {
     }
 
     /// The variables that go through a function.
-    pub fn transformed(&self) -> impl Iterator<Item = &Variable> {
+    pub(crate) fn transformed(&self) -> impl Iterator<Item = &Variable> {
         self.expressions().filter(|expression| !expression.functions.is_empty()).flat_map(Expression::variables)
     }
 
@@ -160,7 +162,7 @@ impl Template {
     }
 
     /// Whether the result is a number or a boolean.
-    pub fn is_typed(&self) -> bool {
+    pub(crate) fn is_typed(&self) -> bool {
         self.expressions().any(|expression| expression.cast.is_some())
     }
 

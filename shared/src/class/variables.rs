@@ -34,7 +34,12 @@ impl<'a> Variables<'a> {
 
     /// The values that an earlier rendering recorded (class.md C50), without later changes by a tenant. Name and UID of
     /// a namespace never change, so they are not recorded.
-    pub fn recorded(namespace: &'a str, uid: &'a str, values: &'a BTreeMap<String, String>, class: &'a str) -> Self {
+    pub(crate) fn recorded(
+        namespace: &'a str,
+        uid: &'a str,
+        values: &'a BTreeMap<String, String>,
+        class: &'a str,
+    ) -> Self {
         Self { namespace, uid, class, element: None, metadata: Metadata::Recorded(values) }
     }
 
@@ -56,7 +61,7 @@ impl<'a> Variables<'a> {
 
     /// The values for an item that is from this class.
     #[must_use]
-    pub fn in_class(self, class: &'a str) -> Self {
+    pub(crate) fn in_class(self, class: &'a str) -> Self {
         Self { class, ..self }
     }
 

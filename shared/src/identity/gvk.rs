@@ -158,7 +158,7 @@ impl Gvk {
     /// # Errors
     /// When a part is empty or contains an invalid character. Templates are invalid too, because the kinds of a class
     /// must be known before it is rendered (class.md C23).
-    pub fn parse(api_version: &str, kind: &str) -> Result<Self, GvkError> {
+    pub(crate) fn parse(api_version: &str, kind: &str) -> Result<Self, GvkError> {
         let (group, version) = match api_version.split_once('/') {
             Some(("", _)) => return Err(GvkError::ApiVersion(api_version.to_owned())),
             Some(parts) => parts,
@@ -188,7 +188,7 @@ impl Gvk {
     }
 
     /// The same text as `Display`, but faster.
-    pub fn to_text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         let slash = if self.group.is_empty() { "" } else { "/" };
         [&self.group, slash, &self.version, "/", &self.kind].concat()
     }

@@ -6,7 +6,7 @@ use super::{Json, is_private_key};
 
 impl Json<'_> {
     /// Whether maps and lists are nested more than `levels` deep. The recursion stops there.
-    pub fn is_deeper_than(&self, levels: usize) -> bool {
+    pub(crate) fn is_deeper_than(&self, levels: usize) -> bool {
         match self {
             Self::List(_) | Self::Map(_) if levels == 0 => true,
             Self::List(list) => list.iter().any(|value| value.is_deeper_than(levels - 1)),
@@ -16,7 +16,7 @@ impl Json<'_> {
     }
 
     /// Whether it contains a key that `serde_json` [reserves](is_private_key).
-    pub fn has_private_key(&self) -> bool {
+    pub(crate) fn has_private_key(&self) -> bool {
         match self {
             Self::List(list) => list.iter().any(Self::has_private_key),
             Self::Map(map) => map.iter().any(|(key, value)| is_private_key(key) || value.has_private_key()),
@@ -25,7 +25,7 @@ impl Json<'_> {
     }
 
     /// An upper limit for [`Self::bytes`], computed without reading the text.
-    pub fn most_bytes(&self) -> usize {
+    pub(crate) fn most_bytes(&self) -> usize {
         // A byte takes at most 6 characters (`\u0000`), a number at most 25, and each value is followed by a comma or
         // colon.
         let text = |text: &str| 3 + 6 * text.len();

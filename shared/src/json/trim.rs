@@ -13,7 +13,7 @@ use super::PRIVATE;
 /// Most levels of maps and lists that are kept, including those around the object. Our other limits are lower
 /// (`budget::MAX_LEVELS` for classes, `MAX_DEPTH` of `nsclass-manifests` for Git), so an object that is truncated here
 /// is refused there.
-pub const MOST_LEVELS: usize = 110;
+pub(crate) const MOST_LEVELS: usize = 110;
 
 /// How many bytes of a key are stored. This is enough to recognise reserved keys even if each character is escaped.
 const KEY_BYTES: usize = 6 * PRIVATE.len();

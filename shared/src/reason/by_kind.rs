@@ -131,7 +131,7 @@ const REMEDIES: [(Reason, KindFamily, &str); 23] = [
 
 impl Reason {
     /// What to do about it, for an object of this kind.
-    pub fn remedy_for(self, kind: &GroupKind) -> &'static str {
+    pub(crate) fn remedy_for(self, kind: &GroupKind) -> &'static str {
         REMEDIES
             .iter()
             .find(|(reason, KindFamily(_, fits), _)| *reason == self && fits(kind))

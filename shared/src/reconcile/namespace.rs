@@ -37,19 +37,23 @@ mod write;
 pub use input::{
     basis::Basis,
     exceptions::Exceptions,
-    intent::{Convergence, Departure, Intent, intent},
+    intent::{Intent, intent},
     observed::{
-        AppliedMetadata, ClassState, Coverage, Desired, NamespaceFacts, NamespaceState, Observed, Rendering, Suspect,
-        Suspended, Waiting, allows_removals,
+        ClassState, Coverage, Desired, NamespaceFacts, NamespaceState, Observed, Rendering, Suspect, Suspended, Waiting,
     },
     own::last_applied,
     rebuild::{Search, damage},
-    rendering::{as_last_applied, short_hash},
+    rendering::short_hash,
     situation::Situation,
     version::{History, Lookups, Target, Version},
     wanted::{RuntimeFacts, Subject, Wanted, suspension},
 };
-pub(crate) use input::{rendering::marked, situation::edit::Undone};
+pub(crate) use input::{
+    intent::{Convergence, Departure},
+    observed::allows_removals,
+    rendering::{as_last_applied, marked},
+    situation::edit::Undone,
+};
 pub use live::{
     altered::{admission_changed, altered, lacking, opened},
     content, fields,
@@ -71,8 +75,4 @@ pub use status::{
     progress::Progress,
     report::{Failure, Repair, Report, Requeue, UNREACHABLE, failure_message},
 };
-pub use write::{
-    Write,
-    pull_secrets::has_pull_secrets,
-    transfer::{Transfer, ends_rolling_updates, shares_fields},
-};
+pub use write::{Write, transfer::shares_fields};

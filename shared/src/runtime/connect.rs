@@ -18,7 +18,7 @@ const OLDEST_MINOR: u32 = 33;
 /// The next request can get a dropped connection too, so a change can arrive about 90 seconds late.
 pub const WATCH_SECONDS: u32 = 60;
 /// The error if a client cannot be created.
-pub const UNUSABLE: &str = "the address or credentials of the cluster are invalid";
+pub(crate) const UNUSABLE: &str = "the address or credentials of the cluster are invalid";
 
 /// Creates a client without retries, which are left to the caller. `agent` is the name of the process for the user
 /// agent.

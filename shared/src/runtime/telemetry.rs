@@ -68,7 +68,7 @@ fn as_one_line(line: &str) -> Cow<'_, str> {
 ///
 /// # Errors
 /// When `filter` is invalid. A valid one is `info` or `info,nsclass_controller=debug`.
-pub fn init_logs(format: LogFormat, filter: &str) -> Result<(), ParseError> {
+pub(crate) fn init_logs(format: LogFormat, filter: &str) -> Result<(), ParseError> {
     // kube logs each failed request, also those that we report once or expect. A later directive overrides these.
     let filter = format!("kube_client=off,kube_runtime=off,{filter}").parse::<EnvFilter>()?;
     let registry = tracing_subscriber::registry().with(filter);

@@ -72,7 +72,7 @@ fn number(version: &str) -> Option<u64> {
 
 impl Timeline {
     /// The timeline of a cluster-scoped kind.
-    pub fn of<K: Resource<DynamicType = ()>>() -> Self {
+    pub(crate) fn of<K: Resource<DynamicType = ()>>() -> Self {
         Self { resource: ApiResource::erase::<K>(&()), highest: Arc::default(), doubts: watch::Sender::new(0) }
     }
 

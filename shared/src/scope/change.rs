@@ -34,7 +34,7 @@ impl Direction {
     pub const ALL: [Self; 3] = [Self::Appeared, Self::Entered, Self::Left];
 
     /// The direction of a change between two verdicts. Other changes, such as from unknown to out of scope, have none.
-    pub fn between(before: Verdict, after: Verdict) -> Option<Self> {
+    pub(crate) fn between(before: Verdict, after: Verdict) -> Option<Self> {
         match (before, after) {
             (Verdict::Unknown, Verdict::InScope) => Some(Self::Appeared),
             (Verdict::OutOfScope, Verdict::InScope) => Some(Self::Entered),

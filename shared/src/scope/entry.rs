@@ -47,7 +47,7 @@ impl Entry {
     }
 
     /// When the namespace last entered or left the scope.
-    pub fn last_flip(&self) -> Option<LastFlip> {
+    pub(crate) fn last_flip(&self) -> Option<LastFlip> {
         self.last_flip
     }
 }

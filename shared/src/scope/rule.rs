@@ -36,7 +36,7 @@ impl ScopeRule {
     }
 
     /// The namespace of the operator.
-    pub fn operator_namespace(&self) -> &str {
+    pub(crate) fn operator_namespace(&self) -> &str {
         &self.operator_namespace
     }
 
@@ -47,7 +47,7 @@ impl ScopeRule {
 
     /// Whether the namespace is in scope without being observed: the operator's namespace, the empty namespace of
     /// cluster-scoped objects (S04), and all namespaces with [`Pick::Every`].
-    pub fn is_always_in_scope(&self, namespace: &str) -> bool {
+    pub(crate) fn is_always_in_scope(&self, namespace: &str) -> bool {
         namespace.is_empty() || namespace == self.operator_namespace || self.pick == Pick::Every
     }
 

@@ -25,7 +25,7 @@ pub struct Snapshot {
 
 impl Snapshot {
     /// A snapshot without namespaces.
-    pub fn empty(rule: Arc<ScopeRule>) -> Self {
+    pub(crate) fn empty(rule: Arc<ScopeRule>) -> Self {
         let entries = Entries::default();
         Self { rule, entries, in_scope: 0, digest: Digest::default(), epoch: 0, generation: 1, seeded: false }
     }
@@ -86,17 +86,17 @@ impl Snapshot {
 
     /// A digest of the rule, the namespaces and their verdicts. It is the same on all replicas with the same state
     /// (S51).
-    pub fn digest(&self) -> Digest {
+    pub(crate) fn digest(&self) -> Digest {
         self.digest.with(Digest::of_rule(&format!("{}\0{}", self.rule.operator_namespace(), self.rule)))
     }
 
     /// The sequence number of this snapshot in this process.
-    pub fn epoch(&self) -> u64 {
+    pub(crate) fn epoch(&self) -> u64 {
         self.epoch
     }
 
     /// How many rules this process has used: 1 until the scope is changed.
-    pub fn generation(&self) -> u64 {
+    pub(crate) fn generation(&self) -> u64 {
         self.generation
     }
 

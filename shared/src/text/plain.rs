@@ -7,7 +7,7 @@ const START: &str = " (Status { status: ";
 const ENDS: [&str; 2] = [", details: None })", " }) })"];
 
 /// The text without these responses.
-pub fn without_debug(text: &str) -> Cow<'_, str> {
+pub(crate) fn without_debug(text: &str) -> Cow<'_, str> {
     let mut plain = String::new();
     let mut rest = text;
     while let Some((before, response)) = rest.split_once(START) {

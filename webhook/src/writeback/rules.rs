@@ -73,7 +73,7 @@ impl RuleSpec for ClusterWatchRuleSpec {
 
 impl<S: RuleSpec> Rules<S> {
     /// `authors` checks permissions, and `served` has the kinds that the API server serves.
-    pub fn new(authors: Arc<Authors>, served: impl Kinds<GroupResource> + Send + Sync + 'static) -> Self {
+    pub(crate) fn new(authors: Arc<Authors>, served: impl Kinds<GroupResource> + Send + Sync + 'static) -> Self {
         Self { authors, served: Arc::new(served), kind: std::marker::PhantomData }
     }
 

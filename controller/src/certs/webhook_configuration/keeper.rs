@@ -39,13 +39,13 @@ pub struct Live(DynamicObject);
 
 impl Live {
     /// The CA bundle of each webhook as PEM, or empty if it has none.
-    pub fn bundles(&self) -> Vec<Vec<u8>> {
+    pub(crate) fn bundles(&self) -> Vec<Vec<u8>> {
         let bundle = |webhook: &Value| ByteString::deserialize(&webhook["clientConfig"]["caBundle"]);
         self.webhooks().map(|webhook| bundle(webhook).map(|bytes| bytes.0).unwrap_or_default()).collect()
     }
 
     /// The namespace selectors of all webhooks that have one.
-    pub fn selectors(&self) -> impl Iterator<Item = &Value> {
+    pub(crate) fn selectors(&self) -> impl Iterator<Item = &Value> {
         let is_set = |selector: &&Value| selector.as_object().is_some_and(|selector| !selector.is_empty());
         self.webhooks().map(|webhook| &webhook["namespaceSelector"]).filter(is_set)
     }
@@ -70,7 +70,7 @@ struct LastWrite {
 
 impl Keeper {
     /// Uses this client.
-    pub fn new(client: Client) -> Self {
+    pub(crate) fn new(client: Client) -> Self {
         let resource = ApiResource::erase::<ValidatingWebhookConfiguration>(&());
         Self { api: Api::all_with(client, &resource), last_write: None }
     }
@@ -79,7 +79,7 @@ impl Keeper {
     ///
     /// # Errors
     /// The request failed, so it is unknown whether the configuration exists.
-    pub async fn read(&self, name: &str) -> Result<Option<Live>, kube::Error> {
+    pub(crate) async fn read(&self, name: &str) -> Result<Option<Live>, kube::Error> {
         match self.api.get(name).await {
             Ok(found) => Ok(Some(Live(found))),
             Err(kube::Error::Api(status)) if is_definitely_absent(&status, name) => Ok(None),
@@ -92,7 +92,7 @@ impl Keeper {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn keep(&mut self, live: Option<&Live>, wanted: &Value) -> Result<Option<Wrote>, kube::Error> {
+    pub(crate) async fn keep(&mut self, live: Option<&Live>, wanted: &Value) -> Result<Option<Wrote>, kube::Error> {
         let params = PostParams { field_manager: Some(names::CERTS_MANAGER.to_owned()), ..PostParams::default() };
         let is_same_wanted = self.last_write.as_ref().is_some_and(|last_write| last_write.wanted == *wanted);
 
@@ -122,7 +122,7 @@ impl Keeper {
     }
 
     /// Whether another client has changed or deleted what [`Self::keep`] wrote.
-    pub fn needs_repair(&self, live: Option<&Live>, wanted: &Value) -> bool {
+    pub(crate) fn needs_repair(&self, live: Option<&Live>, wanted: &Value) -> bool {
         self.last_write.as_ref().is_some_and(|last_write| last_write.wanted == *wanted)
             && !live.is_some_and(|live| self.is_unchanged(live, wanted))
     }

@@ -35,7 +35,7 @@ impl Reach {
 
     /// A set that contains both. It may be larger, because a label selector cannot express the union of two selectors.
     #[must_use]
-    pub fn or(&self, other: &Self) -> Self {
+    pub(crate) fn or(&self, other: &Self) -> Self {
         match (self, other) {
             (one, two) if one == two => one.clone(),
             (Self::Named(one), Self::Named(two)) => Self::Named(one | two),
@@ -46,7 +46,7 @@ impl Reach {
     /// The `namespaceSelector`. It excludes the namespaces in `never`, which must work while the webhook is down
     /// (admission.md A15). It may match too many namespaces, because the webhook allows all requests from outside the
     /// scope.
-    pub fn selector(&self, never: [&str; 2]) -> Value {
+    pub(crate) fn selector(&self, never: [&str; 2]) -> Value {
         let mut labels = json!({});
         let mut expressions = Vec::new();
         match self {
@@ -93,22 +93,22 @@ struct ReachState {
 impl Following {
     /// Starts with all namespaces. This is needed if a new leader finds another selector than its own, because the last
     /// leader may have been in the middle of a change.
-    pub fn begin_wide(&mut self, now: Timestamp) {
+    pub(crate) fn begin_wide(&mut self, now: Timestamp) {
         self.state = Some(ReachState { published: Reach::Every, wanted: Reach::Every, wanted_since: now });
     }
 
     /// Whether nothing was published yet.
-    pub fn is_new(&self) -> bool {
+    pub(crate) fn is_new(&self) -> bool {
         self.state.is_none()
     }
 
     /// When the published selector will be narrowed, or `None` if it will not.
-    pub fn narrows_at(&self, settle: SignedDuration) -> Option<Timestamp> {
+    pub(crate) fn narrows_at(&self, settle: SignedDuration) -> Option<Timestamp> {
         self.state.as_ref().filter(|state| state.published != state.wanted).map(|state| state.wanted_since + settle)
     }
 
     /// The set to publish at `now` if the current scope is `wanted`.
-    pub fn publish(&mut self, wanted: &Reach, now: Timestamp, settle: SignedDuration) -> Reach {
+    pub(crate) fn publish(&mut self, wanted: &Reach, now: Timestamp, settle: SignedDuration) -> Reach {
         let (published, wanted_since) = match self.state.take() {
             None => (wanted.clone(), now),
             // The scope has changed, so cover both the old and the new scope.

@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use nsclass_shared::{
-    api::{NamespaceClassBinding, Revision},
+    api::Revision,
     catalog::ParsedClass,
     class::{CompiledClass, CompiledItem, copy::Sources},
     config::Settings,
-    reconcile::namespace::{ClassState, Desired, History, Lookups, Target, Version, last_applied},
+    reconcile::namespace::{History, Lookups},
     runtime::{Scopes, ServedKinds},
 };
 
@@ -82,39 +82,5 @@ impl Classes {
             labels: metadata.labels.unwrap_or_default(),
             definition_is_going: is_deleting && definition_is_going(&self.client).await?,
         })
-    }
-
-    /// Renders one class for a namespace, in the revision that the namespace should have.
-    ///
-    /// # Errors
-    /// A request failed, so the state is unknown.
-    pub async fn state(
-        &self,
-        name: &str,
-        target: Target<'_>,
-        kinds: &ServedKinds,
-        settings: &Settings,
-    ) -> Result<ClassState, kube::Error> {
-        let version = self.with_history(settings, |history| Version::of(self, history, settings, name, target)).await?;
-        let found =
-            self.look_up((version.class().as_slice(), false), version.is_deleting(), target.name, kinds).await?;
-        Ok(version.state(target, &found.lookups(), settings, None))
-    }
-
-    /// The objects of the bound class as they were last applied.
-    ///
-    /// # Errors
-    /// As [`Self::state`].
-    pub async fn protection(
-        &self,
-        binding: &NamespaceClassBinding,
-        target: Target<'_>,
-        kinds: &ServedKinds,
-        settings: &Settings,
-    ) -> Result<Vec<Desired>, kube::Error> {
-        let class = self.with_history(settings, |history| last_applied(self, history, settings, binding)).await?;
-        let found = self.look_up((class.as_deref().as_slice(), false), false, target.name, kinds).await?;
-        let target = Target { binding: Some(binding), ..target };
-        Ok(class.map(|class| target.as_recorded(&class, &found.lookups(), settings)).unwrap_or_default())
     }
 }

@@ -36,7 +36,7 @@ pub struct Metadata {
 
 impl ObjectState {
     /// The state of an existing object.
-    pub fn of(seen: &Seen) -> Self {
+    pub(crate) fn of(seen: &Seen) -> Self {
         let live = &seen.live;
         let annotation = |key: &str| live.annotations.get(key).cloned();
         let is_copy = live.annotations.contains_key(names::SOURCE_VERSION_ANNOTATION);

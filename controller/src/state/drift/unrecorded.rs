@@ -13,7 +13,7 @@ pub struct Unrecorded(Mutex<HashMap<String, BTreeSet<ObjectRef>>>);
 
 impl Unrecorded {
     /// Adds an object. Returns whether it is new.
-    pub fn add(&self, namespace: &str, object: ObjectRef) -> bool {
+    pub(crate) fn add(&self, namespace: &str, object: ObjectRef) -> bool {
         lock(&self.0).entry(namespace.to_owned()).or_default().insert(object)
     }
 
@@ -23,7 +23,7 @@ impl Unrecorded {
     }
 
     /// The objects of a namespace that are still not in its inventory.
-    pub fn of(&self, namespace: &str, inventory: &[InventoryEntry]) -> Vec<ObjectRef> {
+    pub(crate) fn of(&self, namespace: &str, inventory: &[InventoryEntry]) -> Vec<ObjectRef> {
         self.retain(namespace, |object| !inventory.iter().any(|entry| entry.is(&object.identity)));
         lock(&self.0).get(namespace).into_iter().flatten().cloned().collect()
     }

@@ -50,17 +50,17 @@ pub struct Keys {
 
 impl Keys {
     /// Accepts keys from now on.
-    pub fn open(&mut self) {
+    pub(crate) fn open(&mut self) {
         self.open = true;
     }
 
     /// Adds an urgent key. This replaces a place in a flow and a later due time.
-    pub fn add(&mut self, key: &str) {
+    pub(crate) fn add(&mut self, key: &str) {
         self.put(key, Lane::Urgent);
     }
 
     /// Adds a key behind the others of `flow`. A key that already waits keeps its place.
-    pub fn add_to(&mut self, flow: &str, key: &str) {
+    pub(crate) fn add_to(&mut self, flow: &str, key: &str) {
         let lane = match self.flows.get_key_value(flow) {
             Some((flow, _)) => flow.clone(),
             None => flow.into(),
@@ -70,7 +70,7 @@ impl Keys {
 
     /// Adds a key that is due at a later time. An earlier due time of the key is kept. Does nothing if the key already
     /// waits.
-    pub fn add_at(&mut self, key: &str, at: Instant) {
+    pub(crate) fn add_at(&mut self, key: &str, at: Instant) {
         let is_queued = self.waiting.contains_key(key) || self.again.contains_key(key);
         if !self.open || is_queued || self.due.get(key).is_some_and(|due| *due <= at) {
             return;
@@ -81,7 +81,7 @@ impl Keys {
     }
 
     /// Takes the next key. It counts as being processed until [`Self::done`].
-    pub fn take(&mut self, now: Instant) -> Option<String> {
+    pub(crate) fn take(&mut self, now: Instant) -> Option<String> {
         while self.by_time.first().is_some_and(|(at, _)| *at <= now) {
             if let Some((_, key)) = self.by_time.pop_first() {
                 self.add_to(DELAYED_FLOW, &key);
@@ -100,7 +100,7 @@ impl Keys {
     }
 
     /// Starts to process a key that does not wait. Returns `false` if it waits or is already being processed.
-    pub fn begin(&mut self, key: &str) -> bool {
+    pub(crate) fn begin(&mut self, key: &str) -> bool {
         let begins = !self.waiting.contains_key(key) && !self.working.contains_key(key);
         if begins {
             self.working.insert(key.to_owned(), Lane::Urgent);
@@ -109,7 +109,7 @@ impl Keys {
     }
 
     /// Whether other keys of its flow still wait while this key is being processed.
-    pub fn is_followed(&self, key: &str) -> bool {
+    pub(crate) fn is_followed(&self, key: &str) -> bool {
         matches!(self.working.get(key), Some(Lane::Flow(flow)) if self.flows.contains_key(flow))
     }
 
@@ -120,13 +120,13 @@ impl Keys {
 
     /// Whether keys wait, or the last ones of a flow are still being processed. Delayed keys that are being processed
     /// do not count, because with many namespaces there is always one.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         let is_in_flow = |lane: &Lane| matches!(lane, Lane::Flow(flow) if **flow != *DELAYED_FLOW);
         self.depth() > 0 || self.working.values().any(is_in_flow)
     }
 
     /// Must be called after a key was processed.
-    pub fn done(&mut self, key: &str) {
+    pub(crate) fn done(&mut self, key: &str) {
         self.working.remove(key);
         if let Some(lane) = self.again.remove(key) {
             self.put(key, lane);
@@ -134,12 +134,12 @@ impl Keys {
     }
 
     /// When the next delayed key is due.
-    pub fn next_due(&self) -> Option<Instant> {
+    pub(crate) fn next_due(&self) -> Option<Instant> {
         self.by_time.first().map(|(at, _)| *at)
     }
 
     /// The number of keys that wait, without delayed ones.
-    pub fn depth(&self) -> usize {
+    pub(crate) fn depth(&self) -> usize {
         self.waiting.len() + self.again.len()
     }
 

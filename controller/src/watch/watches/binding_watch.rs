@@ -18,7 +18,7 @@ pub struct BindingWatch {
 
 impl BindingWatch {
     /// Handles an event.
-    pub fn on_binding(&mut self, context: &Context, event: Event<Guarded>) {
+    pub(crate) fn on_binding(&mut self, context: &Context, event: Event<Guarded>) {
         match event {
             Event::Apply(binding) => {
                 let namespace = binding.name_any();

@@ -40,7 +40,7 @@ pub struct ClassWatch {
 
 impl ClassWatch {
     /// Handles an event.
-    pub fn on_class(&mut self, context: &Context, event: Event<DynamicObject>) {
+    pub(crate) fn on_class(&mut self, context: &Context, event: Event<DynamicObject>) {
         match event {
             Event::Apply(class) => {
                 context.class_queue.add(&class.name_any());
@@ -114,7 +114,7 @@ fn rollout_state(class: &DynamicObject) -> Option<RolloutState> {
 }
 
 /// Enqueues the namespaces of a class, and all classes that include it with their namespaces.
-pub fn enqueue_users(context: &Context, name: &str) {
+pub(crate) fn enqueue_users(context: &Context, name: &str) {
     enqueue_namespaces(context, name);
     for class in context.classes.watched().state() {
         let other = class.name_any();

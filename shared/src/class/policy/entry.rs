@@ -75,13 +75,13 @@ impl Entry {
     }
 
     /// The entry that matches exactly this kind and version.
-    pub fn of(gvk: &Gvk) -> Self {
+    pub(crate) fn of(gvk: &Gvk) -> Self {
         let part = |text: &str| NamePattern::Is(text.to_owned());
         Self { group: part(&gvk.group), version: part(&gvk.version), kind: part(&gvk.kind) }
     }
 
     /// Whether the entry matches a kind, in any version.
-    pub fn covers_kind(&self, kind: &Gvk) -> bool {
+    pub(crate) fn covers_kind(&self, kind: &Gvk) -> bool {
         self.group.fits(&kind.group) && self.kind.fits(&kind.kind)
     }
 

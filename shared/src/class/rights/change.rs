@@ -32,7 +32,7 @@ use crate::{
 
 /// The most permissions that are checked one by one. A change that requires more is allowed only for users with all
 /// permissions.
-pub const MAX_RIGHTS: usize = 64;
+pub(crate) const MAX_RIGHTS: usize = 64;
 
 /// The parts of a class that require permissions to change.
 #[derive(Debug, Clone)]

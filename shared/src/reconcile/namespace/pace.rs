@@ -115,14 +115,14 @@ impl Pace {
     }
 
     /// Returns the token, because nothing was removed.
-    pub fn give_back(&mut self, namespace: &str) {
+    pub(crate) fn give_back(&mut self, namespace: &str) {
         if self.going.remove(namespace) {
             self.full_at = minus(self.full_at, self.interval);
         }
     }
 
     /// The namespace is empty. Returns whether it had to wait.
-    pub fn is_through(&mut self, namespace: &str) -> bool {
+    pub(crate) fn is_through(&mut self, namespace: &str) -> bool {
         self.going.remove(namespace);
         let waited = self.waiting.remove(namespace).is_some();
         if self.waiting.is_empty() {

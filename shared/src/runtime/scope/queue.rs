@@ -92,7 +92,7 @@ impl ChangeQueue {
     }
 
     /// The number of waiting changes.
-    pub fn backlog(&self) -> usize {
+    pub(crate) fn backlog(&self) -> usize {
         self.latest().changes.len()
     }
 

@@ -60,7 +60,7 @@ proptest! {
     #[test]
     fn a01_permissions_are_few_and_distinct(old in vec(item(), 0..12), new in vec(item(), 0..40)) {
         let needed = needed(Some(&class(&old)), Some(&class(&new)));
-        prop_assert!(needed.len() <= MAX_RIGHTS);
+        prop_assert!(needed.len() <= crate::class::rights::change::MAX_RIGHTS);
         prop_assume!(!everything(&needed));
         prop_assert_eq!(set(&needed).len(), needed.len());
         prop_assert!(needed.iter().all(|one| one.items.len() + one.gone.len() > 0));

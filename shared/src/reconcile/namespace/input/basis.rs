@@ -100,7 +100,7 @@ impl Basis {
     }
 
     /// The value for a merge patch of the class label, if the selectors say that it changes.
-    pub fn class_label(&self, cached: &dyn Catalog, settings: &Settings, scope: Verdict) -> Option<Value> {
+    pub(crate) fn class_label(&self, cached: &dyn Catalog, settings: &Settings, scope: Verdict) -> Option<Value> {
         let catalog = self.over(cached);
         let all: Vec<_> = catalog.all().iter().filter_map(|class| selecting(&catalog, settings, class)).collect();
         class_label(&catalog, settings, self.namespace.as_ref()?, scope, &all).label()

@@ -87,7 +87,7 @@ pub enum Suspended {
 }
 
 /// Whether the annotations of a class or a namespace lift the pace of removals now (class.md C47).
-pub fn allows_removals(annotations: &BTreeMap<String, String>, now: Timestamp) -> bool {
+pub(crate) fn allows_removals(annotations: &BTreeMap<String, String>, now: Timestamp) -> bool {
     let until = annotations.get(names::ALLOW_REMOVALS_ANNOTATION).and_then(|until| until.parse::<Timestamp>().ok());
     until.is_some_and(|until| now < until)
 }

@@ -105,7 +105,7 @@ fn waiting_item(mut item: Withheld, policy: &Policy, owner: &Owner<'_>) -> Waiti
 
 /// The objects of an earlier rendering (class.md C50). The policy is not checked, because objects of a kind that was
 /// denied since are kept, and must therefore still be repaired.
-pub fn as_last_applied(rendered: RenderedItems, owner: &Owner<'_>) -> Vec<Desired> {
+pub(crate) fn as_last_applied(rendered: RenderedItems, owner: &Owner<'_>) -> Vec<Desired> {
     rendered.objects.into_iter().filter_map(|object| marked(object, owner)).collect()
 }
 

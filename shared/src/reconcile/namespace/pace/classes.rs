@@ -86,7 +86,7 @@ impl Paces {
     }
 
     /// Ends a turn. If nothing was deleted in it, another namespace may go instead.
-    pub fn turn_ended(&mut self, namespace: &str, has_deleted: bool) {
+    pub(crate) fn turn_ended(&mut self, namespace: &str, has_deleted: bool) {
         let pace = self.classes.get(namespace).and_then(|class| self.paces.get_mut(class));
         if let Some(pace) = pace
             && !has_deleted
@@ -96,7 +96,7 @@ impl Paces {
     }
 
     /// The namespace has nothing left to lose. If it was waiting for its turn, returns the class.
-    pub fn is_through(&mut self, namespace: &str) -> Option<String> {
+    pub(crate) fn is_through(&mut self, namespace: &str) -> Option<String> {
         let class = self.classes.remove(namespace)?;
         let waited = self.paces.get_mut(&class).is_some_and(|pace| pace.is_through(namespace));
         waited.then_some(class)

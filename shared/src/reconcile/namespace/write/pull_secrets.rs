@@ -8,7 +8,7 @@ use crate::{identity::ObjectIdentity, names::PULL_SECRETS_ANNOTATION};
 const LIST: &str = "imagePullSecrets";
 
 /// Whether the manifest of this object must go through [`with_pull_secrets`].
-pub fn has_pull_secrets(object: &ObjectIdentity) -> bool {
+pub(crate) fn has_pull_secrets(object: &ObjectIdentity) -> bool {
     object.group.is_empty() && object.kind == "ServiceAccount"
 }
 

@@ -33,7 +33,7 @@ use entries::{Entries, HeldField};
 
 pub use dropped::shares_fields;
 pub(super) use entries::our_fields;
-pub use strategy::ends_rolling_updates;
+pub(crate) use strategy::ends_rolling_updates;
 pub(super) use theirs::sets_replicas;
 
 /// The most fields of one manager in a message.
@@ -61,7 +61,7 @@ pub struct Transfer {
 
 impl Transfer {
     /// The transfer before an edit, for the fields that `manifest` no longer has. `live` is the whole object.
-    pub fn for_edit(live: &Value, manifest: &Value) -> Self {
+    pub(crate) fn for_edit(live: &Value, manifest: &Value) -> Self {
         Entries::of(live).map_or_else(Self::default, |entries| Self::of_dropped_fields(entries, live, manifest))
     }
 
@@ -107,7 +107,7 @@ impl Transfer {
     }
 
     /// The transfer after the API server has refused a repair, for what others have put in the place of our fields.
-    pub fn for_repair(live: &Value, manifest: &Value) -> Self {
+    pub(crate) fn for_repair(live: &Value, manifest: &Value) -> Self {
         let Some(mut entries) = Entries::of(live) else { return Self::default() };
         let mut paths = displaced::find(&entries, live, manifest);
         paths.extend(strategy::unfitting(live, manifest));
@@ -123,7 +123,7 @@ impl Transfer {
     }
 
     /// Whether the edit drops a field that goes only because of the patch.
-    pub fn moves_dropped_fields(&self) -> bool {
+    pub(crate) fn moves_dropped_fields(&self) -> bool {
         !self.moved.is_empty()
     }
 
@@ -196,7 +196,7 @@ impl Transfer {
     }
 
     /// Takes note that the API server has refused the patch, so that other managers keep all that they hold.
-    pub fn give_up(&mut self) {
+    pub(crate) fn give_up(&mut self) {
         self.patch = None;
         self.kept.append(&mut self.moved);
     }

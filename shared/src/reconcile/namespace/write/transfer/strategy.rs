@@ -7,7 +7,7 @@ use super::entries::{Entries, below};
 const ROLLING_UPDATE: &str = "rollingUpdate";
 
 /// Whether this is the manifest of a workload whose strategy leaves no room for `rollingUpdate`.
-pub fn ends_rolling_updates(manifest: &Value) -> bool {
+pub(crate) fn ends_rolling_updates(manifest: &Value) -> bool {
     let strategy = &manifest["spec"][field(manifest)];
     manifest["apiVersion"] == "apps/v1"
         && strategy["type"].as_str().is_some_and(|name| ["Recreate", "OnDelete"].contains(&name))
