@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -37,10 +37,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -64,10 +64,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -87,10 +87,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -110,10 +110,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
@@ -123,10 +123,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/config.yaml
@@ -136,10 +136,10 @@ metadata:
   name: nsclass-config
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -197,10 +197,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -396,8 +396,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -661,8 +661,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -918,8 +918,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1276,8 +1276,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1450,8 +1450,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1685,8 +1685,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -2225,7 +2225,6 @@ spec:
                 x-kubernetes-list-type: atomic
               namespaces:
                 default:
-                  bound: 0
                   failing: 0
                   ready: 0
                   total: 0
@@ -2233,11 +2232,6 @@ spec:
                   nscb --field-selector spec.className=<name of this class>` lists
                   them.
                 properties:
-                  bound:
-                    description: 'Deprecated: use `total`, which has the same value.'
-                    format: int32
-                    minimum: 0
-                    type: integer
                   failing:
                     description: Of these, namespaces where something is missing.
                     format: int32
@@ -2250,6 +2244,7 @@ spec:
                     minimum: 0
                     type: integer
                   total:
+                    default: 0
                     description: Namespaces that request this class.
                     format: int32
                     minimum: 0
@@ -2437,8 +2432,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2692,10 +2687,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2709,10 +2704,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2732,10 +2727,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2749,10 +2744,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2764,10 +2759,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2779,10 +2774,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2795,10 +2790,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2820,10 +2815,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2836,10 +2831,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2851,10 +2846,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2867,10 +2862,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2883,10 +2878,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2900,10 +2895,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2925,10 +2920,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2949,10 +2944,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2971,10 +2966,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -2994,8 +2989,6 @@ spec:
         app.kubernetes.io/instance: nsclass
         app.kubernetes.io/name: nsclass
       annotations:
-        # Tells the next upgrade that the policy nsclass-marks can leave other objects alone.
-        nsclass.io/requires-managed-label: "true"
         # Restarts pods for settings that need it. Other changes take effect without a restart.
         checksum/restart: b07bb9b47c419dd6858a8964b9668f2d963f7ab8b757ef03ba7e7b8a61d2c21a
     spec:
@@ -3026,7 +3019,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.13.0
+        image: nsclass:0.14.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -3070,10 +3063,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -3123,7 +3116,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.13.0
+        image: nsclass:0.14.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -3174,10 +3167,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -3203,10 +3196,10 @@ metadata:
   name: nsclass-controller-default
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/cluster/policies.yaml
@@ -3217,8 +3210,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3261,8 +3254,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3298,8 +3291,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3425,8 +3418,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3479,8 +3472,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3653,8 +3646,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3696,8 +3689,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3787,10 +3780,10 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -3826,8 +3819,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3842,8 +3835,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3858,8 +3851,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3874,8 +3867,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3890,8 +3883,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3906,8 +3899,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3922,8 +3915,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.13.0
-    helm.sh/chart: nsclass-0.13.0
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
   name: nsclass-lock
 spec:
   matchResources:
@@ -3991,10 +3984,10 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.13.0
+    helm.sh/chart: nsclass-0.14.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: nsclass-default-own-webhook

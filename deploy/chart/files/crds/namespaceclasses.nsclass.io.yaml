@@ -528,7 +528,6 @@ spec:
                   spec.className=<name of this class>` lists them.
                 type: object
                 default:
-                  bound: 0
                   failing: 0
                   ready: 0
                   total: 0
@@ -536,11 +535,6 @@ spec:
                 - failing
                 - ready
                 properties:
-                  bound:
-                    description: "Deprecated: use `total`, which has the same value."
-                    type: integer
-                    format: int32
-                    minimum: 0
                   failing:
                     description: Of these, namespaces where something is missing.
                     type: integer
@@ -556,6 +550,7 @@ spec:
                   total:
                     description: Namespaces that request this class.
                     type: integer
+                    default: 0
                     format: int32
                     minimum: 0
               observedGeneration:

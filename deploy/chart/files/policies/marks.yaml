@@ -12,8 +12,7 @@
 # With more than 2,000, which a tenant can prepare for an adoption, they cannot be changed either.
 #
 # The policy sees only objects that have the label nsclass.io/managed before or after a write, so it costs other writes
-# nearly nothing. Without that label, the annotations prove nothing to the operator. Controllers before 0.3 trust them
-# alone, so remove the objectSelector while one of those runs.
+# nearly nothing. Without that label, the annotations prove nothing to the operator.
 #
 # Leases, events and reviews are excluded, because they are never managed. kube-system and the operator's namespace are
 # excluded, so that the cluster and the operator can start without this policy.
