@@ -73,6 +73,8 @@ impl<'f, 'a> Walk<'f, 'a> {
             return current.clone();
         }
         if let Some(reason) = edit_blocker(node) {
+            let needs_no_edit = !self.is_literal && differs_only_by_substitution(current, wanted);
+            let reason = if needs_no_edit { Reason::SubstitutedValue } else { reason };
             return self.refuse(path, node, reason, current);
         }
 
@@ -158,6 +160,21 @@ pub(super) fn removal_blocker(node: &Node<'_>) -> Option<Reason> {
 /// Why a text with variables keeps its value: either the live value follows from it, or a variable would be lost.
 pub(super) fn variable_blocker(text: &str, live: &Value) -> Reason {
     if can_become(text, live) { Reason::SubstitutedValue } else { Reason::LostVariable }
+}
+
+/// Whether `live` is what `written` becomes when its variables are substituted.
+fn differs_only_by_substitution(written: &Value, live: &Value) -> bool {
+    match (written, live) {
+        (Value::Object(written), Value::Object(live)) => written.keys().chain(live.keys()).all(|key| {
+            differs_only_by_substitution(written.get(key).unwrap_or_default(), live.get(key).unwrap_or_default())
+        }),
+        (Value::Array(written), Value::Array(live)) => {
+            written.len() == live.len()
+                && written.iter().zip(live).all(|(written, live)| differs_only_by_substitution(written, live))
+        }
+        (Value::String(text), _) if can_become(text, live) => true,
+        _ => same(written, live),
+    }
 }
 
 pub(super) fn is_collection(value: &Value) -> bool {

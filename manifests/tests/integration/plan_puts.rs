@@ -455,3 +455,44 @@ fn f32_an_encrypted_document_can_be_deleted_but_not_edited() {
     let delete = Change::Delete(live("", "configmaps", Some("x"), "a"));
     assert_eq!(planned(&files, Policy::default(), &[delete]).unwrap().to_string(), "remove a.yaml\n");
 }
+
+const ANCHORED: &str = "\
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: shop
+  namespace: team-a
+  labels: &labels {zone: 'zone-${ZONE}'}
+data:
+  host: &host shop.${DOMAIN}
+  origin: *host
+  level: info
+";
+
+/// The live object of [`ANCHORED`], with the variables substituted.
+fn shop(host: &str, level: &str) -> Change {
+    Change::Put(json!({
+        "apiVersion": "v1", "kind": "ConfigMap",
+        "metadata": {"name": "shop", "namespace": "team-a", "labels": {"zone": "zone-north"}},
+        "data": {"host": host, "origin": "shop.example.com", "level": level},
+    }))
+}
+
+#[test]
+fn f32_f42_an_anchored_variable_does_not_block_the_edit_of_another_field() {
+    let folder = files(&[("shop.yaml", ANCHORED)]);
+
+    let plan = planned(&folder, Policy::default(), &[shop("shop.example.com", "debug")]).unwrap();
+
+    assert_eq!(only(&plan).1, ANCHORED.replace("level: info", "level: debug"));
+}
+
+#[test]
+fn f32_f42_an_edit_of_the_anchored_text_is_refused() {
+    let folder = files(&[("shop.yaml", ANCHORED)]);
+
+    let plan = planned(&folder, Policy::default(), &[shop("other.example.com", "debug")]).unwrap();
+
+    assert_eq!(plan.refused.len(), 1);
+    assert!(plan.is_empty());
+}
