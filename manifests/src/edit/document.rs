@@ -93,21 +93,33 @@ fn has_merge_key(value: &Value) -> bool {
     }
 }
 
-/// Returns the file without document `number`. Returns `None` if no other document has content, so that the file can be
-/// deleted.
+/// Returns the file without document `number`. Comments outside of the document stay. Returns `None` if neither content
+/// nor a comment is left, so that the file can be deleted.
 ///
 /// # Errors
 /// If the file has no such document, or if other documents would change.
 pub fn remove_document(file: &File<'_>, number: usize) -> Result<Option<String>, Refused> {
     let removed = document(file, number)?;
-    if file.documents.iter().all(|document| document.number == number || document.is_empty()) {
+    let header = comments_above(file, removed);
+    let is_blank = |document: &Document<'_>| document.is_empty() && document.comments.is_empty();
+    if header.is_empty() && file.documents.iter().all(|document| document.number == number || is_blank(document)) {
         return Ok(None);
     }
 
     let range = removed.range.range();
-    let rest = format!("{}{}", &file.text[..range.start], &file.text[range.end..]);
+    let mut rest = format!("{}{}", &file.text[..range.start], &file.text[range.end..]);
     verify::removed(file, number, &rest)?;
+    rest.insert_str(range.start, header);
     Ok(Some(rest))
+}
+
+/// The comments above the `---` of a document, such as a licence at the start of the file.
+fn comments_above<'a>(file: &File<'a>, document: &Document<'a>) -> &'a str {
+    let text = file.slice(document.range);
+    let is_comment_or_blank = |line: &&str| line.trim().is_empty() || line.trim_start().starts_with('#');
+    let length = text.split_inclusive('\n').take_while(is_comment_or_blank).map(str::len).sum();
+    let above = &text[..length];
+    if document.explicit && above.contains('#') { above } else { "" }
 }
 
 /// Formats an object as a new file. apiVersion, kind and metadata come first, and within metadata the name and

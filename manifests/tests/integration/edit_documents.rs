@@ -367,6 +367,24 @@ fn f34_only_the_document_is_removed() {
     assert_eq!(remove_document(&file, 2).unwrap().unwrap(), "\u{feff}# one\na: 1\n---\nc: 3");
     assert_eq!(remove_document(&file, 3).unwrap().unwrap(), "\u{feff}# one\na: 1\n---\n# two\nb: 2\n");
     assert_eq!(remove_document(&file, 4).unwrap_err().reason, Reason::NoDocument(4));
-    let file = parse(b"# head\n---\na: 1\n---\n# nothing\n").unwrap();
-    assert_eq!(remove_document(&file, 1).unwrap(), None, "the last object takes the file along");
+}
+
+#[test]
+fn f34_comments_outside_of_the_removed_document_stay() {
+    struct Case {
+        name: &'static str,
+        text: &'static str,
+        rest: Option<&'static str>,
+    }
+    for Case { name, text, rest } in [
+        Case { name: "a licence", text: "# Licence\n\n---\na: 1\n---\nb: 2\n", rest: Some("# Licence\n\n---\nb: 2\n") },
+        Case { name: "a licence above the last object", text: "# Licence\n---\na: 1\n", rest: Some("# Licence\n") },
+        Case { name: "a document that is commented out", text: "a: 1\n---\n# b: 2\n", rest: Some("---\n# b: 2\n") },
+        Case { name: "only the comments of the document", text: "---\n# about a\na: 1 # one\n---\n", rest: None },
+        Case { name: "a document without a marker", text: "# about a\na: 1\n", rest: None },
+    ] {
+        let file = parse(text.as_bytes()).unwrap();
+
+        assert_eq!(remove_document(&file, 1).unwrap().as_deref(), rest, "{name}");
+    }
 }

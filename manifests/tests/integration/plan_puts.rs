@@ -496,3 +496,13 @@ fn f32_f42_an_edit_of_the_anchored_text_is_refused() {
     assert_eq!(plan.refused.len(), 1);
     assert!(plan.is_empty());
 }
+
+#[test]
+fn f34_a_file_with_other_comments_stays_listed_after_its_last_object() {
+    let folder = files(&[("kustomization.yaml", CONTEXT), ("web.yaml", &format!("# Licence\n---\n{WEB}"))]);
+    let deletion = Change::Delete(live("apps", "deployments", Some("team-a"), "web"));
+
+    let plan = planned(&folder, Policy::default(), &[deletion]).unwrap();
+
+    assert_eq!(only(&plan), ("web.yaml".to_owned(), "# Licence\n".to_owned()));
+}

@@ -173,18 +173,27 @@ fn rebuilt(text: &str, edited: &Edited) -> String {
     result + &text[at..]
 }
 
-/// Removing a document leaves the bytes of the others unchanged.
+/// Removing a document leaves the bytes of the others unchanged, and the comments above its `---`.
 pub fn check_removal(file: &File<'_>, number: usize) {
+    let removed = &file.documents[number - 1];
+    let others = || file.documents.iter().filter(|document| document.number != number);
+    let text = file.slice(removed.range);
+    let lines_above = text.split_inclusive('\n').take_while(|line| !line.starts_with(['-', '%']));
+    let above = &text[..lines_above.map(str::len).sum()];
+    let header = if removed.explicit && above.contains('#') { above } else { "" };
+
     match remove_document(file, number) {
-        Ok(None) => assert!(file.documents.iter().all(|document| document.number == number || document.is_empty())),
+        Ok(None) => {
+            assert!(others().all(|document| document.is_empty() && document.comments.is_empty()));
+            assert_eq!(header, "");
+        }
         Ok(Some(rest)) => {
-            let result = parse(rest.as_bytes()).unwrap();
-            let others = file
-                .documents
-                .iter()
-                .filter(|document| document.number != number)
-                .map(|document| file.slice(document.range));
-            assert!(others.eq(result.documents.iter().map(|document| result.slice(document.range))));
+            let start = removed.range.start as usize;
+            assert!(rest[start..].starts_with(header), "{rest}");
+            let without_header = format!("{}{}", &rest[..start], &rest[start + header.len()..]);
+            let result = parse(without_header.as_bytes()).unwrap();
+            let kept = result.documents.iter().map(|document| result.slice(document.range));
+            assert!(others().map(|document| file.slice(document.range)).eq(kept));
         }
         Err(refused) => assert_eq!(refused.reason, Reason::Mismatch),
     }
