@@ -15,9 +15,11 @@ use crate::{
 pub(super) const TIP: &str = "refs/nsclass/tip";
 /// The local reference to the fetched base branch.
 const BASE: &str = "refs/nsclass/base";
-/// How much history is fetched once we have a tip. Within this history we can tell whether our tip is still part of the
-/// branch.
+/// How much history is fetched once we have a tip. If our tip is not within this history, more is fetched to tell
+/// whether it is still part of the branch.
 const DEPTH: &str = "--depth=64";
+/// How much older than its parent a commit can be, in seconds, because the clocks of committers differ.
+const CLOCK_SKEW: i64 = 86_400;
 
 /// The tips of branches on the server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -67,6 +69,23 @@ impl Repository {
         self.fetch_references(remote, Some(depth), &[refspec]).await?;
         let tip = self.kept_tip().await?;
         tip.ok_or_else(|| GitError::new(Failure::CopyBroken, "the fetched commit is missing"))
+    }
+
+    /// Fetches the history of a branch back to the time of the commit `old`. If the branch descends from that commit,
+    /// the copy then has all commits in between. Does nothing if the copy has its whole history, or lacks `old`.
+    ///
+    /// # Errors
+    /// If the fetch fails, also because the branch has no commit since that time.
+    pub(crate) async fn deepen(&self, remote: &Remote, branch: &str, old: &str) -> Result<(), GitError> {
+        if !self.git_dir().join("shallow").exists() {
+            return Ok(());
+        }
+        let args = ["log", "--max-count=1", "--format=%ct", old, "--"].map(OsString::from);
+        let ended = self.try_run(None, args.into(), Vec::new(), self.budget.local).await?;
+        let Ok(committed) = String::from_utf8_lossy(&ended.stdout).trim().parse::<i64>() else { return Ok(()) };
+
+        let since = format!("--shallow-since=@{} +0000", (committed - CLOCK_SKEW).max(0));
+        self.fetch_references(remote, Some(&since), &[format!("refs/heads/{branch}")]).await
     }
 
     /// Fetches a base branch and the branch that follows it, if that exists. A merge needs their whole history.

@@ -217,3 +217,27 @@ async fn fault_commits_removed_from_a_rewritten_branch_do_not_return() -> Result
     );
     stage.stop().await
 }
+
+#[tokio::test]
+async fn f51_a_fast_forward_of_many_commits_is_no_rewrite() -> Result<()> {
+    let origin = Origin::with(FILES)?;
+    let server = Https::start(&origin).await?;
+    let live = Live::with(&[("one", "info"), ("two", "info")]);
+    let stage = Stage::start(https(&server)?, &live, never_polls()).await?;
+    stage.set("one", "debug").await?;
+    stage.arrived(&origin).await?;
+
+    // The next fetch has a depth of 64, so it does not reach the last known commit.
+    let ann = origin.person("ann")?;
+    for _ in 0..150 {
+        ann.git(["commit", "--quiet", "--allow-empty", "-m", "A step"])?;
+    }
+    ann.write("docs/done.md", "Done.\n")?;
+    ann.push("The last step")?;
+    stage.set("two", "warn").await?;
+    stage.arrived(&origin).await?;
+
+    let notices = stage.recorder.notices();
+    ensure!(notices.iter().all(|notice| notice.reason != "BranchRewritten"), "{notices:?}");
+    stage.stop().await
+}

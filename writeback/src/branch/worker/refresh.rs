@@ -97,12 +97,18 @@ impl Worker {
 
     /// Whether the last known commit is no longer part of the branch.
     async fn is_rewritten(&self, tip: &Tip) -> Result<bool, GitError> {
-        match (&self.last_seen, tip) {
-            (None, _) => Ok(false),
-            (Some(old), Tip::At(new)) if old == new => Ok(false),
-            (Some(old), Tip::At(new)) => Ok(!self.copy()?.descends(old, new).await?),
-            (Some(_), _) => Ok(true),
+        let Some(old) = &self.last_seen else { return Ok(false) };
+        let Tip::At(new) = tip else { return Ok(true) };
+        let copy = self.copy()?;
+        if old == new || copy.descends(old, new).await? {
+            return Ok(false);
         }
+
+        // The history of the copy can end before it reaches the last known commit.
+        if let Err(error) = copy.deepen(&self.remote, &self.key.branch, old).await {
+            tracing::debug!(repository = %self.key, %error, "cannot fetch more history; the branch counts as rewritten");
+        }
+        Ok(!copy.descends(old, new).await?)
     }
 
     /// Validates a folder at the current tip.
