@@ -102,8 +102,17 @@ pub struct Folder {
     pub(crate) is_provisional: bool,
     /// The overlay whose objects the documents are, if kustomize rendered them (F70).
     pub(crate) overlay: Option<Arc<Overlay>>,
-    /// For a plain folder, the other applications of the repository that use it, or why they are unknown (F34).
-    pub(crate) users: Option<Arc<Result<Overlay, Finding>>>,
+    /// For a plain folder, the other applications of the repository that use it (F34).
+    pub(crate) users: Option<Arc<Users>>,
+}
+
+/// The applications outside of a plain folder that use it.
+#[derive(Debug, Clone)]
+pub(crate) struct Users {
+    /// They are the neighbours of an overlay without objects. An error says why they are unknown.
+    pub(crate) applications: Result<Overlay, Finding>,
+    /// Whether one of them has patches, replacements or components (F81).
+    pub(crate) is_patched: bool,
 }
 
 impl Folder {
@@ -115,6 +124,18 @@ impl Folder {
     /// The verdict.
     pub fn verdict(&self) -> &Verdict {
         &self.verdict
+    }
+
+    /// The folder with the refusal of [`crate::overlay::PatchingKustomizations`], unless it has refusals of its own.
+    #[must_use]
+    pub fn refused_for(self, finding: Option<Finding>) -> Self {
+        let Some(finding) = finding else { return self };
+        if !self.verdict.refusals().is_empty() {
+            return self;
+        }
+        let findings = [self.verdict.findings(), &[finding]].concat();
+        // This verdict does not depend on discovery, so an earlier one must not stand in for it.
+        Self { verdict: Arc::new(Verdict::new(findings)), is_provisional: false, ..self }
     }
 
     /// Whether its documents are the objects that kustomize renders for an overlay.

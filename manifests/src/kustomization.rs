@@ -14,7 +14,7 @@ pub(crate) use parse::parse;
 use crate::{path::FolderPath, record::Fault};
 
 /// The file names of a kustomization, in the order in which kustomize tries them.
-pub(crate) const FILE_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+pub const FILE_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 /// The supported content of a kustomization.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

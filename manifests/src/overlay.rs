@@ -9,6 +9,7 @@
 //! applications that use its editable files, so an edit can affect them.
 
 mod inspect;
+mod patching;
 mod program;
 mod render;
 mod repository;
@@ -22,6 +23,7 @@ use std::{
 use serde_json::Value;
 
 pub(crate) use inspect::REFUSED;
+pub use patching::PatchingKustomizations;
 pub use program::Kustomize;
 pub(crate) use render::{Objects, Rendered, identity};
 pub(crate) use repository::Application;

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use super::{Case, judge};
 use crate::{
-    folder::{Folder, Options},
+    folder::{Folder, Options, Users},
     kinds::{KindTable, Kinds},
     kustomization::EntryError,
     limits::Limits,
-    overlay::{Kustomize, Overlay, REFUSED, Repository},
+    overlay::{Kustomize, Overlay, PatchingKustomizations, REFUSED, Repository},
     path::FolderPath,
     source::Source,
     verdict::{Finding, Reason, Verdict},
@@ -29,9 +29,10 @@ pub fn or_overlay(
     let repository = Repository::scan(source, limits)
         .map_err(|error| Finding::new(&FolderPath::root(), Reason::Unreadable, error.to_string(), ""));
     if folder.verdict().is_valid() {
-        let users =
+        let applications =
             repository.and_then(|repository| Overlay::around(source, limits, &repository, directory, kustomize));
-        return Folder { users: Some(Arc::new(users)), ..folder };
+        let is_patched = PatchingKustomizations::scan(source, limits).refusal(directory).is_some();
+        return Folder { users: Some(Arc::new(Users { applications, is_patched })), ..folder };
     }
     let overlay = match repository {
         // Without a kustomization, the findings about the folder itself say what is wrong.

@@ -126,7 +126,7 @@ fn stays_inside(directory: &FolderPath, value: &Value) -> bool {
     }
 }
 
-fn has_content(value: &Value) -> bool {
+pub(super) fn has_content(value: &Value) -> bool {
     match value {
         Value::Null => false,
         Value::Array(items) => !items.is_empty(),

@@ -3,7 +3,7 @@
 
 mod compare;
 mod create;
-mod difference;
+pub(super) mod difference;
 mod generator;
 mod images;
 mod in_place;

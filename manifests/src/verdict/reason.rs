@@ -83,6 +83,8 @@ reasons! {
     RenderFailed Refusal "correct what the message reports",
     /// Another controller changes the manifests of this folder before it applies them.
     ForeignContext Refusal "choose another path, or set namespaceContext",
+    /// A kustomization outside of the folder builds on it, and has patches, replacements or components.
+    PatchedElsewhere Refusal "set overlays to Allowed (--overlays), so that kustomize checks each edit",
     /// `namespaceContext` contradicts the folder or its rules.
     ContextConflict Refusal "correct namespaceContext, or what contradicts it",
     /// The cluster does not have the kind of a document (`unresolved-mapping`).

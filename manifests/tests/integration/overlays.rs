@@ -1,5 +1,6 @@
 //! Tests writing live objects into overlays, with the real kustomize (folders.md F70-F78).
 
+mod bases;
 mod builds;
 mod env;
 mod fields;

@@ -11,7 +11,7 @@ use nsclass_manifests::{
     folder::{Folder, Options},
     identity::LiveId,
     kinds::KindTable,
-    verdict::Verdict,
+    verdict::{Finding, Verdict},
 };
 
 use super::shared_images::SharedImages;
@@ -88,6 +88,8 @@ pub(crate) struct Judged {
     pub(crate) listing: Arc<Listing>,
     /// The files of the whole repository, if the folder can be an overlay.
     pub(crate) repository: Option<Arc<Listing>>,
+    /// The refusal for a kustomization that patches the folder from outside.
+    pub(crate) patching_refusal: Option<Finding>,
     /// The kinds that the API server serves.
     pub(crate) served: Arc<KindTable>,
     /// These kinds, and those of the CRDs in the folder.

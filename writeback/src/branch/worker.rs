@@ -10,6 +10,7 @@ mod base;
 mod deletions;
 mod flush;
 mod intake;
+mod patching;
 mod plan_batch;
 mod refresh;
 mod reporting;
@@ -91,6 +92,7 @@ pub(crate) struct Worker {
     tip: Tip,
     /// The last known commit of the branch, which is kept even if the local copy is deleted.
     last_seen: Option<String>,
+    kustomizations: patching::KnownKustomizations,
     /// The error of the last fetch, if it failed.
     fetch_error: Option<GitError>,
     /// The error of the last push, if it failed.
@@ -129,6 +131,7 @@ impl Worker {
             batches: VecDeque::new(),
             tip: Tip::default(),
             last_seen: None,
+            kustomizations: patching::KnownKustomizations::default(),
             fetch_error: None,
             push_error: None,
             failures: 0,

@@ -10,7 +10,7 @@ use nsclass_manifests::{
     kinds::{KindTable, Scope},
     limits::Limits,
     or_overlay,
-    overlay::Kustomize,
+    overlay::{Kustomize, PatchingKustomizations},
     path::FolderPath,
     scan::scan,
     source::DirSource,
@@ -42,27 +42,44 @@ pub(crate) fn load(target: &Target) -> Result<Loaded> {
         kinds.insert_if_unknown(&kind.group, &kind.kind, &kind.resource, kind.scope);
     }
     let folder = judge(tree, &kinds, &options);
-    let folder = if target.overlays { overlay(target, folder, &mut kinds, &mut options)? } else { folder };
+    let folder = if target.overlays {
+        overlay(target, folder, &mut kinds, &mut options)?
+    } else {
+        unless_patched(target, folder, &options)?
+    };
     Ok(Loaded { folder, kinds, options })
 }
 
 /// Evaluates the folder as an overlay if it is not valid by itself. Otherwise, finds the kustomizations that use it,
 /// so that an edit does not break them.
 fn overlay(target: &Target, folder: Folder, kinds: &mut KindTable, options: &mut Options) -> Result<Folder> {
+    let (source, path) = repository(target, options)?.with_context(|| {
+        let directory = target.directory.display();
+        format!("{directory} is in no Git repository, so its bases cannot be found; pass --repository-path")
+    })?;
+    options.location = Some(path.clone());
+    let kustomize = Arc::new(Kustomize::new("kustomize", env::temp_dir()));
+    Ok(or_overlay(folder, &source, &Limits::default(), &path, kustomize, kinds, options))
+}
+
+/// Refuses the folder if a kustomization elsewhere in its repository patches it.
+fn unless_patched(target: &Target, folder: Folder, options: &Options) -> Result<Folder> {
+    let Some((source, path)) = repository(target, options)? else { return Ok(folder) };
+    Ok(folder.refused_for(PatchingKustomizations::scan(&source, &Limits::default()).refusal(&path)))
+}
+
+/// The repository around the folder, and the path of the folder in it.
+fn repository(target: &Target, options: &Options) -> Result<Option<(DirSource, FolderPath)>> {
     let directory = fs::canonicalize(&target.directory)?;
     let root = match &options.location {
         Some(path) => directory.ancestors().nth(path.components().count()),
         None => directory.ancestors().find(|directory| directory.join(".git").exists()),
     };
-    let root = root.with_context(|| {
-        format!("{} is in no Git repository, so its bases cannot be found; pass --repository-path", directory.display())
-    })?;
+    let Some(root) = root else { return Ok(None) };
+
     let path = directory.strip_prefix(root)?.to_str().context("the path of the folder is not UTF-8")?;
-    let path = FolderPath::new(path)?;
-    options.location = Some(path.clone());
     let source = DirSource::open(root).with_context(|| format!("{} cannot be opened", root.display()))?;
-    let kustomize = Arc::new(Kustomize::new("kustomize", env::temp_dir()));
-    Ok(or_overlay(folder, &source, &Limits::default(), &path, kustomize, kinds, options))
+    Ok(Some((source, FolderPath::new(path)?)))
 }
 
 fn location(path: &str) -> Result<FolderPath> {

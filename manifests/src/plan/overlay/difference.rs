@@ -68,7 +68,7 @@ pub(super) fn removed(items: &[WantedItem], length: usize) -> Vec<usize> {
 }
 
 /// The field that identifies an item of a list.
-pub(super) fn merge_key(item: &Value) -> Option<&'static str> {
+pub(in crate::plan) fn merge_key(item: &Value) -> Option<&'static str> {
     MERGE_KEYS.into_iter().find(|key| item.get(key).is_some())
 }
 

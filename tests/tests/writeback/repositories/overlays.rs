@@ -8,6 +8,7 @@ use nsclass_testkit::{
     assets::{self, KUSTOMIZE},
     eventually,
     git_server::{Https, Origin},
+    says,
 };
 use nsclass_writeback::branch::Message;
 use serde_json::json;
@@ -131,5 +132,30 @@ async fn f73_objects_that_share_an_image_are_written_once_they_agree() -> Result
     stage.report("it is written when the other one is gone", |report| report.refused.count == 0).await?;
     let files = origin.files()?;
     ensure!(files["prod/kustomization.yaml"].ends_with("newTag: v3\n"), "{files:?}");
+    stage.stop().await
+}
+
+#[tokio::test]
+async fn f81_a_folder_is_refused_while_a_kustomization_outside_of_it_patches_it() -> Result<()> {
+    let origin = Origin::with(crate::helpers::repositories::FILES)?;
+    let server = Https::start(&origin).await?;
+    let live = Live::with(&[("one", "info"), ("two", "info")]);
+    let stage = Stage::start(https(&server)?, &live, Wanted::default()).await?;
+    stage.report("valid", |report| report.repository_valid.status == Some(true)).await?;
+
+    // The edit is planned for the earlier tip, and must not be pushed on top of the new one.
+    let ann = origin.person("ann")?;
+    ann.write("prod/kustomization.yaml", "resources: [../apps]\npatches: [{path: level.yaml}]\n")?;
+    ann.push("Patch the folder")?;
+    let patched_tip = origin.tip()?;
+    stage.set("one", "debug").await?;
+    let report = stage.report("refused", |report| report.repository_valid.status == Some(false)).await?;
+
+    says(&report.repository_valid.message, &["prod/kustomization.yaml", "patches", "set overlays to Allowed"])?;
+    assert_eq!(origin.tip()?, patched_tip);
+
+    ann.write("prod/kustomization.yaml", "resources: [../apps]\n")?;
+    ann.push("Only list the folder")?;
+    stage.arrived(&origin).await?;
     stage.stop().await
 }

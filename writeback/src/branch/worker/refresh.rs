@@ -8,6 +8,7 @@ use nsclass_manifests::{
     path::FolderPath,
     scan::{Tree, scan},
     source::MapSource,
+    verdict::Finding,
 };
 use nsclass_shared::reconcile::namespace::short_hash;
 use serde_json::json;
@@ -113,17 +114,18 @@ impl Worker {
 
     /// Validates a folder at the current tip.
     async fn judge(&mut self, key: &TargetKey, is_rewritten: bool) -> Result<(), GitError> {
-        let Some(entry) = self.targets.get(key) else { return Ok(()) };
-        let spec = entry.spec.clone();
+        let Some(spec) = self.targets.get(key).map(|entry| entry.spec.clone()) else { return Ok(()) };
+        let patching_refusal = self.patching_refusal(&spec).await?;
         let listing = match self.tip.commit() {
             Some(commit) => self.copy()?.list(commit, &spec.path).await?,
             None => Listing::default(),
         };
         let served = (self.settings.kinds)();
         let repository = self.repository(&spec).await?;
-        let is_unchanged = entry.judged.as_ref().is_some_and(|judged| {
+        let is_unchanged = self.targets.get(key).and_then(|entry| entry.judged.as_ref()).is_some_and(|judged| {
             *judged.listing == listing
                 && judged.repository == repository
+                && judged.patching_refusal == patching_refusal
                 && Arc::ptr_eq(&judged.served, &served)
                 && !listing.is_not_directory
         });
@@ -150,7 +152,7 @@ impl Worker {
         };
 
         let path = spec.path.clone();
-        let judged = tokio::task::spawn_blocking(move || judged(&spec, tree, listing, served)).await;
+        let judged = tokio::task::spawn_blocking(move || judged(&spec, tree, listing, served, patching_refusal)).await;
         let mut judged = judged.map_err(|error| GitError { failure: Failure::GitFailed, detail: error.to_string() })?;
         if let Some(repository) = repository {
             judged = self.judge_overlay(judged, repository, path).await?;
@@ -257,6 +259,7 @@ fn judged(
     tree: Tree,
     listing: Arc<Listing>,
     served: Arc<nsclass_manifests::kinds::KindTable>,
+    patching_refusal: Option<Finding>,
 ) -> Judged {
     let mut kinds = (*served).clone();
     for kind in tree.definitions() {
@@ -264,11 +267,12 @@ fn judged(
     }
     let location = if spec.path.is_root() { FolderPath::root() } else { spec.path.clone() };
     let options = Options { fixed: spec.fixed.clone(), rules: spec.rules.clone(), location: Some(location) };
-    let folder = judge(tree, &kinds, &options);
+    let folder = judge(tree, &kinds, &options).refused_for(patching_refusal.clone());
     Judged {
         folder: Arc::new(folder),
         listing,
         repository: None,
+        patching_refusal,
         served,
         kinds: Arc::new(kinds),
         options: Arc::new(options),
