@@ -171,6 +171,18 @@ impl Folder {
         self.by_live.get(live).map(|index| &self.documents[*index])
     }
 
+    /// The objects whose documents are in the files that new objects get, although the kustomization above those files
+    /// does not list them (F35). Each comes with its file and the file of that kustomization.
+    pub fn unbuilt(&self) -> impl Iterator<Item = (&LiveId, &FolderPath, &FolderPath)> {
+        let unlisted = self.documents.iter().filter(|placed| placed.named_by.is_none() && self.overlay.is_none());
+        unlisted.filter_map(|placed| {
+            let file = &placed.file.path;
+            let kustomization = self.graph.path(self.graph.nearest(&file.parent())?);
+            let live = placed.live.as_ref()?;
+            (live.default_file(FolderPath::root()).as_ref() == Ok(file)).then_some((live, file, kustomization))
+        })
+    }
+
     /// The output of kustomize for each kustomization that no other one includes.
     pub fn renders(&self) -> &[Rendered] {
         &self.renders

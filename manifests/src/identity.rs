@@ -90,6 +90,35 @@ pub struct LiveId {
     pub name: Arc<str>,
 }
 
+/// The longest component of a new path, in bytes. File systems allow 255.
+const MAX_COMPONENT: usize = 240;
+
+/// A part of an identity that cannot be the name of a file or directory.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct UnusablePart {
+    /// The directory that it would be in.
+    pub(crate) directory: FolderPath,
+    pub(crate) part: String,
+}
+
+impl LiveId {
+    /// The file that a new document of this object gets below `directory`, such as `shop/apps/deployments/web.yaml`
+    /// (F35).
+    pub(crate) fn default_file(&self, directory: FolderPath) -> Result<FolderPath, UnusablePart> {
+        let group = if self.group.is_empty() { "core" } else { &self.group };
+        let file = format!("{}.yaml", self.name);
+        let namespace = self.namespace.as_deref().unwrap_or("_cluster");
+
+        let mut path = directory;
+        for part in [namespace, group, &*self.resource, &*file] {
+            let is_unusable = part.starts_with('.') || part.contains(['/', '\\', '%']) || part.len() > MAX_COMPONENT;
+            let next = if is_unusable { None } else { path.child(part).ok() };
+            path = next.ok_or_else(|| UnusablePart { directory: path.clone(), part: part.to_owned() })?;
+        }
+        Ok(path)
+    }
+}
+
 impl fmt::Display for LiveId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.resource)?;

@@ -7,15 +7,12 @@ use crate::{
     edit,
     field_path::FieldPath,
     graph::{Node, NodeId},
-    identity::LiveId,
+    identity::{LiveId, UnusablePart},
     live,
     path::FolderPath,
     verdict::{Finding, Reason},
     yaml,
 };
-
-/// The longest component of a new path, in bytes. File systems allow 255.
-const MAX_COMPONENT: usize = 240;
 
 /// Writes an object that has no document to a new file (F35).
 pub(super) fn put(inputs: &Inputs<'_>, draft: &mut Draft, id: LiveId, live: &Value) -> Result<(), Refusal> {
@@ -91,19 +88,10 @@ fn kustomization_for(inputs: &Inputs<'_>, id: &LiveId) -> Option<NodeId> {
 
 /// The path of the file for a new object.
 pub(super) fn path(directory: FolderPath, id: &LiveId) -> Result<FolderPath, Refusal> {
-    let group = if id.group.is_empty() { "core" } else { &id.group };
-    let file = format!("{}.yaml", id.name);
-    let namespace = id.namespace.as_deref().unwrap_or("_cluster");
-    let mut path = directory;
-    for part in [namespace, group, &*id.resource, &*file] {
-        let is_unusable = part.starts_with('.') || part.contains(['/', '\\', '%']) || part.len() > MAX_COMPONENT;
-        let next = if is_unusable { None } else { path.child(part).ok() };
-        path = next.ok_or_else(|| Refusal::NewFile {
-            path: path.clone(),
-            what: format!("{part:?} cannot be part of a path; write the document by hand"),
-        })?;
-    }
-    Ok(path)
+    id.default_file(directory).map_err(|UnusablePart { directory, part }| Refusal::NewFile {
+        path: directory,
+        what: format!("{part:?} cannot be part of a path; write the document by hand"),
+    })
 }
 
 /// The refusal for a path that is in use.

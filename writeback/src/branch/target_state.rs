@@ -13,6 +13,7 @@ use nsclass_manifests::{
     kinds::KindTable,
     verdict::{Finding, Verdict},
 };
+use nsclass_shared::text::few;
 
 use super::shared_images::SharedImages;
 use crate::{
@@ -207,6 +208,21 @@ impl TargetState {
     /// Says how many of the watched objects have a document.
     pub(crate) fn coverage(&self) -> String {
         self.judged.as_ref().map(|judged| self.agreed.coverage(&judged.folder)).unwrap_or_default()
+    }
+
+    /// Names the files of live objects that the folder does not build, if there are any (folders.md F35).
+    pub(crate) fn unbuilt_message(&self) -> Option<String> {
+        let unbuilt = self.judged.as_ref()?.folder.unbuilt().filter(|(id, ..)| self.agreed.is_live(id));
+        let sentences: Vec<_> =
+            unbuilt.map(|(_, file, kustomization)| format!("{kustomization} does not list {file}")).collect();
+        if sentences.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "the folder does not build every object: {}. List each file there, and set newFiles: Contextual, so that \
+             later files are listed",
+            few(sentences, MAX_SHOWN, "; ")
+        ))
     }
 
     /// The refused objects for a report.

@@ -195,6 +195,11 @@ impl Agreed {
         format!("{with_document} of {} watched objects have a document", watched.len())
     }
 
+    /// Whether a rule selects this object, and it existed when it was last compared.
+    pub(crate) fn is_live(&self, id: &LiveId) -> bool {
+        self.records.get(id).is_some_and(|record| !record.is_unselected && !record.is_held)
+    }
+
     /// The message about all conflicts, if there are any.
     pub(crate) fn conflict_message(&self) -> Option<String> {
         let count = Some(self.conflicts.size()).filter(|count| *count > 0)?;

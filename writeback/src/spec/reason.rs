@@ -38,6 +38,8 @@ vocabulary! {
         FolderNotValid,
         /// Some objects cannot be written.
         ObjectsRefused,
+        /// The document of a new object is in Git, but the kustomization of the folder does not list its file.
+        NotBuilt,
         /// Some fields or objects have changed both in Git and live. Git stays, and all other changes are written.
         Conflict,
         /// The agreed state cannot be read or saved. Nothing is pushed until it can.
@@ -67,9 +69,12 @@ impl WritebackReason {
             Self::Incomplete => "target: Streaming, Ready; rule: Streaming",
             Self::Starting | Self::WatchBroken => "rule: Ready",
             Self::Pending => "target, rule: Ready",
-            Self::FolderNotValid | Self::ObjectsRefused | Self::Conflict | Self::StateUnavailable | Self::Pushed => {
-                "target: Ready"
-            }
+            Self::FolderNotValid
+            | Self::ObjectsRefused
+            | Self::NotBuilt
+            | Self::Conflict
+            | Self::StateUnavailable
+            | Self::Pushed => "target: Ready",
             Self::Ready => "provider, target, rule: Reconciling, Stalled",
             Self::Reconciling => "provider, target, rule: Stalled",
             Self::Stalled => "provider, target, rule: Reconciling",
@@ -102,6 +107,7 @@ impl WritebackReason {
             Self::ObjectsRefused => {
                 "correct the objects as described in the message; for Secrets, set writeback.encryptTo in the operator's configuration"
             }
+            Self::NotBuilt => "list the file in the kustomization, and set newFiles: Contextual for later objects",
             Self::Conflict => "apply the folder to keep what is in Git, or commit the live state",
             Self::StateUnavailable => {
                 "fix the cause in the message; the controller must be able to create ControllerRevisions and a Secret in its namespace"

@@ -159,3 +159,33 @@ async fn f81_a_folder_is_refused_while_a_kustomization_outside_of_it_patches_it(
     stage.arrived(&origin).await?;
     stage.stop().await
 }
+
+#[tokio::test]
+async fn f35_a_target_is_not_ready_while_its_folder_does_not_build_a_new_object() -> Result<()> {
+    const NEW_FILE: &str = "team-a/core/configmaps/three.yaml";
+    let origin = Origin::with(&[
+        ("apps/kustomization.yaml", "resources: []\n"),
+        // A file that somebody has put elsewhere can be unlisted on purpose.
+        (
+            "apps/spare.yaml",
+            "{apiVersion: v1, kind: ConfigMap, metadata: {name: one, namespace: team-a}, data: {level: info}}\n",
+        ),
+    ])?;
+    let server = Https::start(&origin).await?;
+    let live = Live::with(&[("one", "info")]);
+    let stage = Stage::start(https(&server)?, &live, Wanted::default()).await?;
+    stage.report("ready", |report| report.synced.status == Some(true)).await?;
+
+    stage.set("three", "debug").await?;
+    let report = stage.report("not ready", |report| report.synced.status == Some(false)).await?;
+
+    says(&report.synced.message, &[&format!("kustomization.yaml does not list {NEW_FILE}"), "newFiles: Contextual"])?;
+    ensure!(!report.synced.message.contains("spare.yaml"), "{report:?}");
+    ensure!(origin.files()?.contains_key(&format!("apps/{NEW_FILE}")));
+
+    let ann = origin.person("ann")?;
+    ann.write("apps/kustomization.yaml", &format!("resources: [{NEW_FILE}]\n"))?;
+    ann.push("List the new file")?;
+    stage.report("ready again", |report| report.synced.status == Some(true)).await?;
+    stage.stop().await
+}

@@ -117,6 +117,9 @@ impl Worker {
         if !entry.refused.is_empty() {
             return state(Some(false), WritebackReason::ObjectsRefused, entry.refusals().sentence());
         }
+        if let Some(message) = entry.unbuilt_message() {
+            return state(Some(false), WritebackReason::NotBuilt, message);
+        }
 
         let is_listed = entry.watched.as_ref().is_none_or(|watched| watched.is_subset(&entry.agreed.listed));
         if !is_listed || !entry.agreed.missing.is_empty() {
