@@ -80,6 +80,8 @@ pub const ALLOW_REMOVALS_ANNOTATION: &str = "nsclass.io/allow-removals-until";
 pub const EXCEPT_ANNOTATION: &str = "nsclass.io/except";
 /// Annotation on a class or a namespace: `"true"` suspends writes (class.md C39).
 pub const SUSPEND_ANNOTATION: &str = "nsclass.io/suspend";
+/// Annotation on a live object: with `"true"`, write-back removes its document when it is deleted (folders.md F50).
+pub const PRUNE_ANNOTATION: &str = "nsclass.io/prune";
 
 /// Annotation on a namespace: the comma-separated keys of the labels and annotations that its class sets there. The
 /// policy nsclass-namespace-keys denies changes by others to them (class.md C57).

@@ -60,10 +60,10 @@ pub struct Remote {
 pub enum Prune {
     /// Never.
     Never,
-    /// When the deletion of their object was observed.
+    /// When their object is deleted, if it had the annotation that asks for that.
     #[default]
     OnEvent,
-    /// Also when a resync shows that their object does not exist (F50).
+    /// After any deletion, and when a resync shows that their object does not exist (F50).
     Always,
 }
 

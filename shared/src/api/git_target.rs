@@ -90,8 +90,8 @@ pub struct GitTargetSpec {
     ))]
     pub path: String,
     /// What to do with documents whose live object no longer exists. `Never` keeps them. `OnEvent` deletes a document
-    /// when the operator sees that its object is deleted. `Always` also deletes documents whose object was never seen,
-    /// once they are unchanged for an hour.
+    /// if its object had the annotation `nsclass.io/prune: "true"` when it was deleted. `Always` deletes it whoever
+    /// has deleted the object, and also documents whose object was never seen, once they are unchanged for an hour.
     #[serde(default)]
     pub prune: Prune,
     /// What to do if a field has changed both in Git and in the live object. `KeepGit` writes nothing to the field, and
@@ -145,10 +145,10 @@ pub struct GitTargetSpec {
 pub enum Prune {
     /// Keep them.
     Never,
-    /// Delete a document when the operator sees that its object is deleted.
+    /// Delete a document if its object had the annotation `nsclass.io/prune: "true"` when it was deleted.
     #[default]
     OnEvent,
-    /// Also delete documents whose object was never seen, once they are unchanged for an hour.
+    /// Delete them after any deletion. If their object was never seen, wait until they are unchanged for an hour.
     Always,
 }
 

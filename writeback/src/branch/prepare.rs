@@ -46,7 +46,7 @@ pub(crate) struct Prepared {
     pub(crate) undone: Vec<String>,
     /// Warnings about edits that the next apply can take back.
     pub(crate) not_written: Vec<String>,
-    /// Deleted objects whose documents stay because of `prune: Never`.
+    /// Deleted objects whose documents stay, because nobody has asked to remove them.
     pub(crate) not_pruned: Vec<LiveId>,
     /// Objects with a document that a class has begun to manage.
     pub(crate) left_to_class: Vec<LiveId>,

@@ -52,7 +52,7 @@ pub(crate) struct Decided {
     pub(crate) undone: Vec<String>,
     /// Changes of people that are live, and that the next apply can take back because they are not written.
     pub(crate) not_written: Vec<String>,
-    /// Deleted objects that the next apply creates again, because `prune: Never` keeps their documents.
+    /// Deleted objects that the next apply creates again, because nobody has asked to remove their documents.
     pub(crate) not_pruned: Vec<LiveId>,
     /// Objects that a class manages although they have a document, unless that was reported before.
     pub(crate) left_to_class: Vec<LiveId>,
@@ -90,6 +90,10 @@ impl Decided {
                 let first_record = || hash().map(|document| Record { document, namespace, ..Record::default() });
                 let kept_record = self.healed.get(id).or(self.before.records.get(id));
                 agreed.set(id, kept_record.cloned().or_else(first_record));
+                // The request to prune is that of the latest version, whatever has become of its edits.
+                if let Some(latest) = self.after.records.get(id) {
+                    agreed.update(id, |record| record.asks_to_prune = latest.asks_to_prune);
+                }
                 // A refused edit must not release the document of an object that was deleted after it.
                 if let Some(conflict @ Conflict::ManyDeleted) = self.after.conflicts.get(id) {
                     agreed.hold(id, conflict.clone());
@@ -208,6 +212,8 @@ impl Decider<'_> {
         self.remember_healed_state(id, changes, document.as_ref());
 
         for (index, (_, what)) in changes.iter().enumerate() {
+            self.note_request_to_prune(id, what);
+
             // Only the first version of a terminating object tells when its deletion began.
             let terminating_uid = terminating_uid(what);
             if terminating_uid.is_some() && self.out.after.terminating.get(id) == terminating_uid.as_ref() {
@@ -241,6 +247,16 @@ impl Decider<'_> {
         }
 
         self.out.steps.extend(step.map(|what| Step { id: id.clone(), what, seen: None }));
+    }
+
+    /// Records whether this version asks that its document be removed with it, also if it is not compared.
+    fn note_request_to_prune(&mut self, id: &LiveId, what: &What) {
+        let asks_to_prune = match what {
+            What::Put(object) => Origin::attached(object).asks_to_prune,
+            What::Refuse(_) => false,
+            What::Delete => return,
+        };
+        self.out.after.update(id, |record| record.asks_to_prune = asks_to_prune);
     }
 
     /// Ignores an object that a class manages, and reports once that its document no longer decides (F79).
@@ -542,12 +558,7 @@ impl Decider<'_> {
             return false;
         }
         if *prune == Prune::Never {
-            let is_applied = record.is_some_and(|record| !record.is_switched_off(&includers(key, folder, id)));
-            if is_applied && !is_unlisted(folder, id) {
-                self.out.not_pruned.push(id.clone());
-                // Usually a commit that is not fetched yet has removed the document, and an applier has pruned the object.
-                self.out.differs = true;
-            }
+            self.report_kept_document(id, record.as_ref());
             return false;
         }
         // Without a record, the document is newer than the object, unless a list has found that it is an old orphan.
@@ -559,6 +570,18 @@ impl Decider<'_> {
                 &["its existence".into()],
                 "a commit has taken its file out of the kustomization",
             );
+            return false;
+        }
+
+        // A document that this batch has added is not in Git yet, so dropping it needs no request.
+        if folder.find(id).is_some() && !deletions::is_requested(*prune, Some(&record)) {
+            if source == Source::Guard {
+                self.report_kept_document(id, Some(&record));
+            } else {
+                // It waits like any other deletion, so that it counts with those that have a request.
+                self.out.after.set(id, Some(record));
+                self.out.after.begin_wait(self.inputs, id);
+            }
             return false;
         }
 
@@ -586,6 +609,17 @@ impl Decider<'_> {
 
         self.out.differs = true;
         false
+    }
+
+    /// Reports the document of a deleted object, if an apply would create the object again.
+    fn report_kept_document(&mut self, id: &LiveId, record: Option<&Record>) {
+        let Inputs { key, folder, .. } = self.inputs;
+        let is_applied = record.is_some_and(|record| !record.is_switched_off(&includers(key, folder, id)));
+        if is_applied && !is_unlisted(folder, id) {
+            self.out.not_pruned.push(id.clone());
+            // Usually a commit that is not fetched yet has removed the document, and an applier has pruned the object.
+            self.out.differs = true;
+        }
     }
 }
 

@@ -1,8 +1,10 @@
 //! Finds deleted objects, and guards their documents (folders.md F50).
 //!
-//! A watch reports a deletion, or [`find`] sees it in a list. If it would remove a document, it first waits
-//! in the agreed state, and is counted with all other deletions of its target ([`many`]). Only a later batch
-//! removes the document.
+//! Kubernetes does not say who has deleted an object, so a document is removed only on request ([`is_requested`]).
+//!
+//! A watch reports a deletion, or [`find`] sees it in a list. If the object has a document, the deletion first
+//! waits in the agreed state, and is counted with all other deletions of its target ([`many`]). Only a later batch
+//! removes the document, or reports that it stays.
 //!
 //! A terminating object waits and counts in the same way, but keeps its document. When it is gone, it waits once more,
 //! because a tool that deletes in waves begins the next wave at that moment.
@@ -24,6 +26,15 @@ use crate::change::{Prune, Resync};
 
 /// The fields of `spec` that make Kubernetes or Argo Workflows delete an object when it has finished.
 const TIME_TO_LIVE: [&str; 2] = ["ttlSecondsAfterFinished", "ttlStrategy"];
+
+/// Whether the target or the object has asked that its document be removed. An object that was never seen has no record.
+pub(super) fn is_requested(prune: Prune, record: Option<&Record>) -> bool {
+    match prune {
+        Prune::Never => false,
+        Prune::OnEvent => record.is_some_and(|record| record.asks_to_prune),
+        Prune::Always => true,
+    }
+}
 
 /// Whether the document, or the object when it was last seen, has such a field or is a hook. Then no person needs to
 /// have deleted the object. A hook needs no policy for that: by default, Argo CD and Helm delete it before its next run.

@@ -131,6 +131,7 @@ pub(super) fn compare(
 
     if let Some(record) = &mut outcome.record {
         record.is_from_gitops = origin.is_from_gitops();
+        record.asks_to_prune = origin.asks_to_prune;
     }
     // An undone change is reported only if an applier has undone it, not if a person has.
     if !is_overwritten {

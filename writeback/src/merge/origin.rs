@@ -8,7 +8,7 @@ use nsclass_manifests::{
 use nsclass_shared::{
     api::Host,
     identity::{GroupKind, ObjectIdentity},
-    names::{MANAGED_BY_LABEL, MANAGED_LABEL, OBJECT_ANNOTATION},
+    names::{MANAGED_BY_LABEL, MANAGED_LABEL, OBJECT_ANNOTATION, PRUNE_ANNOTATION},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -27,6 +27,8 @@ pub(crate) struct Origin {
     pub(crate) is_derived: bool,
     /// Whether it has the marks of Flux or Argo CD. Unlike the managers, they outlast a restore.
     pub(super) is_tracked: bool,
+    /// Whether it asks that its document be removed when it is deleted.
+    pub(super) asks_to_prune: bool,
     pub(super) managers: Vec<Manager>,
 }
 
@@ -65,6 +67,7 @@ impl Origin {
             is_host: Host::of(&identity).is_some(),
             is_derived,
             is_tracked: TOOLS.iter().any(|tool| tool.is_gitops && tool.has_made(metadata)),
+            asks_to_prune: metadata["annotations"][PRUNE_ANNOTATION] == "true",
             managers: managers.filter_map(|entry| Manager::deserialize(entry).ok()).collect(),
         }
     }

@@ -19,6 +19,7 @@ const FIELD_BYTES: usize = 26;
 /// The agreed state of an object. The default means that the object was seen, and that nothing is agreed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Record {
     /// The hash of the object's UID.
     pub(super) uid: u64,
@@ -35,6 +36,9 @@ pub(crate) struct Record {
     /// Whether Flux or Argo CD has applied the object.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_from_gitops: bool,
+    /// Whether the last version that was seen asked that the document be removed with the object.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) asks_to_prune: bool,
     /// The hash of the UID of its namespace. This and the next two are 0 if they are not known.
     pub(super) namespace: u64,
     /// The hash of the selectors with which it was last seen.

@@ -8,5 +8,6 @@ mod deletions;
 mod fields;
 mod histories;
 mod not_written;
+mod requests;
 mod rules;
 mod world;

@@ -4,9 +4,10 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use jiff::Timestamp;
-use nsclass_manifests::folder::Folder;
+use nsclass_manifests::{folder::Folder, identity::LiveId};
 use nsclass_shared::{
     backoff::{jittered, random},
+    names::PRUNE_ANNOTATION,
     text::{few, first_few},
 };
 use tokio::time::Instant;
@@ -19,7 +20,7 @@ use super::{
 use crate::{
     branch::{commit_message, prepare::Prepared},
     change::{
-        TargetKey,
+        Prune, TargetKey,
         batch::{Batch, Work},
     },
     git::{GitError, NewCommit, Pushed},
@@ -276,14 +277,10 @@ impl Worker {
             entry.last_push = Some((commit.to_owned(), Timestamp::now()));
         }
         for object in &prepared.not_pruned {
-            tracing::info!(git_target = %key, %object, "the object was deleted; its document stays, because the target has prune: Never");
+            tracing::info!(git_target = %key, %object, "the object was deleted; its document stays, because nobody has asked to remove it");
         }
         if !prepared.not_pruned.is_empty() {
-            let message = format!(
-                "with prune: Never, Git keeps the document of a deleted object, so the next apply creates it again; \
-                 to prevent that, delete it in Git: {}",
-                first_few(&prepared.not_pruned, ", ")
-            );
+            let message = document_kept(entry.spec.prune, &prepared.not_pruned);
             reports.notice(key, Notice { is_warning: true, reason: "DocumentKept", message });
         }
         if !prepared.left_to_class.is_empty() {
@@ -314,4 +311,19 @@ impl Worker {
             reports.notice(key, Notice { is_warning: true, reason: "EditReplaced", message });
         }
     }
+}
+
+/// Says that the documents of these deleted objects stay, and how to remove one.
+fn document_kept(prune: Prune, objects: &[LiveId]) -> String {
+    let objects = first_few(objects, ", ");
+    if prune == Prune::Never {
+        return format!(
+            "with prune: Never, Git keeps the document of a deleted object, so the next apply creates it again; \
+             to prevent that, delete it in Git: {objects}"
+        );
+    }
+    format!(
+        "Git keeps the document of a deleted object, so the next apply creates it again; to remove the document, delete \
+         it in Git, or annotate the object with {PRUNE_ANNOTATION}=true before you delete it: {objects}"
+    )
 }

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_manifests::identity::LiveId;
 
-use super::{deletes_itself, is_applied};
+use super::{deletes_itself, is_applied, is_requested};
 use crate::{
     change::Streamed,
     merge::{Agreed, Inputs, Record, conflict::Conflict},
@@ -14,6 +14,7 @@ use crate::{
 const FEW: usize = 3;
 
 /// Makes a conflict of each deletion that is one of many, and lets a deletion wait for a list if it may be one.
+/// A deletion without a request counts for the others, but is no conflict, because its document stays anyway.
 /// Returns whether it has found a conflict.
 pub(super) fn hold(inputs: &Inputs<'_>, agreed: &mut Agreed) -> bool {
     let in_conflict = agreed.conflicts.iter().filter(|(_, conflict)| **conflict == Conflict::ObjectDeleted);
@@ -35,11 +36,12 @@ pub(super) fn hold(inputs: &Inputs<'_>, agreed: &mut Agreed) -> bool {
     let mut has_held = false;
     for id in &deleted {
         let is_counted = state_of(inputs, agreed, id).is_some();
-        if is_counted && best_case.is_one_of_many(id) {
+        let is_requested = is_requested(inputs.prune, agreed.records.get(id));
+        if is_counted && is_requested && best_case.is_one_of_many(id) {
             agreed.hold(id, Conflict::ManyDeleted);
             has_held = true;
         } else if let Some(missing) = agreed.missing.get_mut(id) {
-            missing.needs_list = is_counted && worst_case.is_one_of_many(id);
+            missing.needs_list = is_counted && worst_case.is_one_of_many(id) && !best_case.is_one_of_many(id);
         }
     }
     has_held

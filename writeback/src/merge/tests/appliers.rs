@@ -133,7 +133,7 @@ fn f50_an_object_that_deletes_itself_keeps_its_document() {
     for (spec, stays) in [(json!({"ttlSecondsAfterFinished": 0}), true), (json!({"other": 0}), false)] {
         let job = object("Release", &spec);
         let mut world = World::agreed_on(std::slice::from_ref(&job));
-        world.delete(&job);
+        world.prune(&job);
         assert_eq!((world.git.contains_key("web"), &*world.conflicts()), (stays, ""));
     }
 }
@@ -167,7 +167,7 @@ fn f37_a_restored_object_of_an_applier_gets_no_document() {
 
         let own = map("m", &json!({"password": "canary-value"}));
         let mut world = World::agreed_on(std::slice::from_ref(&own));
-        world.delete(&own);
+        world.prune(&own);
         assert!(world.git.is_empty());
         world.put(&restored);
         assert!(world.git.contains_key("m"), "an object of this folder does not get its document back with {key}");

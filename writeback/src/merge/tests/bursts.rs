@@ -10,7 +10,7 @@ use nsclass_shared::api::Conflicts;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::world::{FLUX, World, id, list, manager, map};
+use super::world::{FLUX, World, id, list, manager, map, with_request_to_prune};
 use crate::change::{
     Prune, What,
     batch::{Author, Step, Work},
@@ -34,13 +34,14 @@ fn user(name: &str) -> Author {
     Author::User(name.into())
 }
 
+/// An object that asks to be pruned, so that only the guards keep its document.
 fn object(number: usize, kind: &str, namespace: &str, applier: &str) -> Value {
     let mut object = map(&format!("m{number}"), &json!({"a": "1"}));
     object["apiVersion"] = json!(if kind == "Release" { "example.com/v1" } else { "v1" });
     object["kind"] = json!(kind);
     object["metadata"]["namespace"] = json!(namespace);
     object["metadata"]["managedFields"] = json!([manager(applier, 1, &json!({"f:data": {"f:a": {}}}))]);
-    object
+    with_request_to_prune(&object)
 }
 
 fn maps(count: usize, applier: &str) -> Vec<Value> {
@@ -478,8 +479,8 @@ fn f50_a_wave_that_begins_when_an_object_is_gone_counts_with_it() {
 #[test]
 fn f50_hooks_keep_their_documents_and_do_not_count() {
     let mut objects = maps(3, "argocd-controller");
-    objects[0]["metadata"]["annotations"] = json!({"argocd.argoproj.io/hook": "PreSync"});
-    objects[1]["metadata"]["annotations"] = json!({"helm.sh/hook": "pre-upgrade"});
+    objects[0]["metadata"]["annotations"]["argocd.argoproj.io/hook"] = json!("PreSync");
+    objects[1]["metadata"]["annotations"]["helm.sh/hook"] = json!("pre-upgrade");
     let mut scene = Scene::new(&objects, 1);
     for number in 0..3 {
         scene.delete(number, "argo");
@@ -507,4 +508,22 @@ fn f50_with_prune_never_each_deletion_is_reported_once() {
 
     assert_eq!(scene.world.not_pruned, objects.iter().map(id).collect::<Vec<_>>());
     assert_eq!(scene.documents_and_conflicts(), (3, 0));
+}
+
+#[test]
+fn f50_deletions_without_a_request_are_no_conflict_but_count_for_one_that_has_it() {
+    let mut objects = maps(3, FLUX);
+    for object in &mut objects[..2] {
+        object["metadata"].as_object_mut().unwrap().remove("annotations");
+    }
+    let mut scene = Scene::new(&objects, 0);
+
+    for number in 0..3 {
+        scene.delete(number, "flux");
+        scene.wait(2);
+    }
+    scene.wait(5);
+
+    assert_eq!(scene.documents_and_conflicts(), (3, 1));
+    assert_eq!(scene.world.not_pruned, [id(&objects[0]), id(&objects[1])]);
 }

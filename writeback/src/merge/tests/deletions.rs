@@ -3,14 +3,15 @@ use std::time::Duration;
 use nsclass_shared::api::Conflicts;
 use serde_json::{Value, json};
 
-use super::world::{World, id, list, map};
+use super::world::{World, id, list, map, with_request_to_prune};
 use crate::{
     change::{Prune, Resync, batch::Work},
     merge::Key,
 };
 
+/// Maps that ask to be pruned, so that only the guards keep their documents.
 fn maps(count: usize) -> Vec<Value> {
-    (0..count).map(|at| map(&format!("m{at}"), &json!({"a": "1"}))).collect()
+    (0..count).map(|at| with_request_to_prune(&map(&format!("m{at}"), &json!({"a": "1"})))).collect()
 }
 
 #[test]

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::world::{FLUX, World, id, manager, map};
 use crate::change::{
-    What,
+    Prune, What,
     batch::{Step, Work},
 };
 
@@ -236,6 +236,7 @@ fn f62_what_was_hidden_outlives_document_and_object() {
     encrypted["sops"] = json!({"mac": "ENC[AES256_GCM,data:AAAA]"});
     for document in [map("m", &json!({"pw": "a${PW}"})), encrypted] {
         let mut world = World::new(&[document]);
+        world.prune = Prune::Always;
         world.put(&map("m", &json!({"pw": "ab"})));
         world.delete(&map("m", &json!({})));
         world.restart();
@@ -251,6 +252,7 @@ fn f62_a_decrypted_value_is_not_written_under_another_key() {
     let mut encrypted = map("m", &json!({"pw": "ENC[AES256_GCM,data:AAAA]"}));
     encrypted["sops"] = json!({"mac": "ENC[AES256_GCM,data:AAAA]"});
     let mut world = World::new(&[encrypted]);
+    world.prune = Prune::Always;
     world.put(&map("m", &json!({"pw": "canary"})));
     world.delete(&map("m", &json!({})));
 
@@ -268,7 +270,7 @@ fn f62_a_hidden_value_is_found_anywhere_in_its_object() {
         world.put(&map("m", &data));
         assert_eq!(world.git["m"]["data"]["other"], "www.example");
         if is_deleted {
-            world.delete(&map("m", &data));
+            world.prune(&map("m", &data));
             data = json!({});
         }
         data["previous"] = json!("was canary.");
@@ -339,6 +341,7 @@ fn f62_variables_are_escaped_only_where_they_are_replaced() {
 fn f57_a_state_of_the_last_release_opens_and_learns_its_namespace() {
     let all = [map("a", &json!({})), map("b", &json!({}))];
     let mut world = World::agreed_on(&all);
+    world.prune = Prune::Always;
     for (id, record) in &world.agreed.records.clone() {
         let mut stored = json!(record);
         stored.as_object_mut().unwrap().retain(|key, _| !["namespace", "selection", "includer"].contains(&&**key));

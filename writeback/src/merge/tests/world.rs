@@ -18,7 +18,7 @@ use nsclass_manifests::{
     scan::scan,
     source::MapSource,
 };
-use nsclass_shared::{reconcile::namespace::Exceptions, scope::Selector};
+use nsclass_shared::{names::PRUNE_ANNOTATION, reconcile::namespace::Exceptions, scope::Selector};
 use serde_json::{Value, json};
 
 use crate::{
@@ -70,6 +70,12 @@ pub(super) fn id(object: &Value) -> LiveId {
         namespace: object["metadata"]["namespace"].as_str().map(Into::into),
         name: object["metadata"]["name"].as_str().unwrap().into(),
     }
+}
+
+pub(super) fn with_request_to_prune(object: &Value) -> Value {
+    let mut object = object.clone();
+    object["metadata"]["annotations"][PRUNE_ANNOTATION] = json!("true");
+    object
 }
 
 /// An entry of `managedFields`.
@@ -215,6 +221,12 @@ impl World {
 
     pub(super) fn put(&mut self, object: &Value) {
         self.run(&Work::Changes(vec![Step { id: id(object), what: What::Put(Arc::new(object.clone())), seen: None }]));
+    }
+
+    /// Annotates an object so that its document is removed with it, and deletes it.
+    pub(super) fn prune(&mut self, object: &Value) {
+        self.put(&with_request_to_prune(object));
+        self.delete(object);
     }
 
     pub(super) fn delete(&mut self, object: &Value) {
