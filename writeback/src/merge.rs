@@ -14,6 +14,7 @@ mod fields;
 mod hidden;
 mod ignore;
 mod key;
+mod managers;
 mod object;
 mod options;
 mod origin;

@@ -103,8 +103,14 @@ pub struct GitTargetSpec {
     /// folder.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub substituted: bool,
-    /// Field managers whose changes are not written, besides those of Flux, Argo CD and autoscalers. List the manager
-    /// of any other tool that applies this folder.
+    /// Field managers that count as people, besides those of kubectl and nsclass. Only the changes of people are
+    /// written, so list the managers of your other clients, such as a dashboard. Flux, Argo CD, Helm and autoscalers
+    /// never count as people.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 32), inner(length(min = 1, max = 128)), extend("x-kubernetes-list-type" = "set"))]
+    pub person_managers: Vec<String>,
+    /// Field managers that count as tools, also if they are those of kubectl or are in `personManagers`. Their changes
+    /// are not written, and no event reports them as unknown.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(min = 1, max = 128)), extend("x-kubernetes-list-type" = "set"))]
     pub ignore_managers: Vec<String>,

@@ -57,6 +57,8 @@ pub(crate) struct Agreed {
     pub(super) removed: Set<LiveId>,
     /// The objects with a document for which an event has said that a class manages them.
     pub(super) left_to_class: Set<LiveId>,
+    /// The field managers that an event has reported as unknown.
+    pub(super) unknown_managers: Set<String>,
 }
 
 /// An applier's object that has no document in this folder.

@@ -74,7 +74,7 @@ impl fmt::Display for Conflict {
                 few(paths)
             ),
             Self::Replicas => f.write_str(
-                "nothing shows who has changed spec.replicas; state it in the document, scale back, or list it in ignoreFields",
+                "nothing shows who has changed spec.replicas; scale back, commit the live value, or list it in ignoreFields",
             ),
             Self::Encrypted => f.write_str("both the encrypted document and the live object have changed; apply the folder"),
             Self::DocumentDeleted => f.write_str(

@@ -34,6 +34,8 @@ use crate::change::{
 
 /// The maximum number of notes about one batch.
 const MAX_NOTES: usize = 10;
+/// The maximum number of unknown field managers that are reported for one target. A client can choose any name.
+const MAX_UNKNOWN_MANAGERS: usize = 100;
 
 /// The decision about a batch.
 #[derive(Default)]
@@ -365,6 +367,7 @@ impl Decider<'_> {
             return None;
         }
 
+        self.report_unknown_managers(id, &outcome.unknown_managers);
         self.hide(version, document.as_ref(), before.as_ref(), &mut outcome);
         // The history of the document outlives the namespace, because the applier can still apply an old commit.
         if let (Some(record), Some(former_record)) = (&mut outcome.record, former_record) {
@@ -407,6 +410,14 @@ impl Decider<'_> {
             self.out.overwritten.insert(id.clone());
         }
         self.add_notes(id, outcome);
+        // An object without a document has no record that would tell a new edit from an old one.
+        let is_anonymous_edit_new = outcome.has_anonymous_edit && foreign.is_none();
+        if is_anonymous_edit_new && self.out.not_written.len() < MAX_NOTES {
+            self.out.not_written.push(format!(
+                "the edit of {id} is not written, because the object has no managedFields that would show who made it; \
+                 to keep the edit, make it in Git"
+            ));
+        }
         self.out.differs |= outcome.differs;
 
         if is_secret(id)
@@ -422,7 +433,7 @@ impl Decider<'_> {
             let is_reported = match foreign {
                 Some(earlier) if earlier.is_reported => true,
                 Some(earlier) => self.report_edit(version, earlier),
-                None => false,
+                None => outcome.has_anonymous_edit,
             };
             self.out.after.foreign.insert_mut(id.clone(), Foreign { record, is_reported });
         }
@@ -449,6 +460,24 @@ impl Decider<'_> {
                 "{id} may have been rolled back while it was not watched: Git has changed {:.300}, but a person has set \
                  the old value. The next apply brings the value of Git; to prevent that, revert its commit",
                 first_few(&outcome.rolled_back, ", ")
+            ));
+        }
+    }
+
+    /// Warns once of each field manager that is on no list, because it can be the client of a person.
+    fn report_unknown_managers(&mut self, id: &LiveId, names: &[String]) {
+        for name in names {
+            let reported = &mut self.out.after.unknown_managers;
+            let is_full = reported.size() >= MAX_UNKNOWN_MANAGERS || self.out.not_written.len() >= MAX_NOTES;
+            if is_full || reported.contains(name) {
+                continue;
+            }
+
+            reported.insert_mut(name.clone());
+            self.out.not_written.push(format!(
+                "the field manager {name:?} has written {id}, and is not known as a person, so its changes are not \
+                 written to Git. If people use it, add it to spec.personManagers, and commit its earlier edits by hand. \
+                 If it is a tool, add it to spec.ignoreManagers"
             ));
         }
     }

@@ -55,6 +55,8 @@ pub(super) struct MergeFindings {
     pub(super) rolled_back: Vec<String>,
     /// Whether the replicas have changed, and nothing shows who did it.
     pub(super) is_scaled: bool,
+    /// Whether a change of a person stays open, and is decided again with the next version.
+    pub(super) has_open_edit: bool,
     /// Whether a live value was taken.
     pub(super) is_changed: bool,
     /// Whether a live value has won a conflict.
@@ -147,6 +149,14 @@ impl Merge<'_> {
             }
             self.found.fields.push(now);
             return sides.git.cloned();
+        }
+
+        // It is hidden like what an applier has added, or the next edit of this field would commit it (F63).
+        if self.is_changed_by_admission(before, now, sides.live) {
+            self.found.injected.push(format!("a part of {}", display(&self.path)));
+            let texts = sides.wanted.map(|wanted| new_texts(sides.git, wanted)).unwrap_or_default();
+            let texts = if has_labels(&self.path) { Vec::new() } else { texts };
+            self.found.of_applier.unseen.push(Unseen { path: self.path.clone(), texts, is_certain: false });
         }
 
         let is_current = sides.present == sides.live;
@@ -243,7 +253,7 @@ impl Merge<'_> {
         match writer {
             // The default of a custom resource, for example. No apply would end that conflict.
             Some(Writer::Nobody) if before.live == UNKNOWN => after.git = now.git,
-            // Nothing shows who has scaled the object.
+            // Nothing shows who has scaled the object. Kubernetes records no manager for a scaling to or from zero.
             Some(Writer::Nobody) if is_replicas(&self.path) => {
                 self.found.is_scaled = true;
                 after = left_open;
@@ -251,9 +261,11 @@ impl Merge<'_> {
             // The edit is no longer live.
             Some(Writer::Person | Writer::Unclear) if !is_current || (self.is_healed && git_changed) => {
                 self.found.undone.push(display(&self.path));
+                self.found.has_open_edit = true;
                 after = left_open;
             }
             Some(Writer::Person | Writer::Unclear) if self.only_replicas && !is_replicas(&self.path) => {
+                self.found.has_open_edit = true;
                 after = left_open;
             }
             // An autoscaler never agrees with the document, so there is no agreement to wait for.
@@ -290,14 +302,18 @@ impl Merge<'_> {
         if before.live == now.live {
             return None;
         }
+        if self.is_changed_by_admission(before, now, live) {
+            return Some(Writer::Nobody);
+        }
+        Some(self.writers.of(&self.path, live))
+    }
 
-        let writer = self.writers.of(&self.path, live);
-        // Kubernetes records no manager for `kubectl scale --replicas 0`, nor for the next scaling.
-        let is_scaled_by_hand = writer == Writer::Nobody
-            && now.git != ABSENT
-            && before.live != UNKNOWN
-            && self.writers.is_scaled_by_hand(&self.path);
-        Some(if is_scaled_by_hand { Writer::Person } else { writer })
+    /// Whether a value that a person owns has changed during the write of another manager.
+    fn is_changed_by_admission(&self, before: Field, now: Field, live: Option<&Value>) -> bool {
+        live.is_some()
+            && ![now.live, UNKNOWN].contains(&before.live)
+            && self.writers.is_changed_by_admission(&self.path, self.key, &self.before.writes)
+            && self.writers.of(&self.path, live) == Writer::Person
     }
 
     fn merge_structure(&mut self, shape: Shape, sides: Sides<'_>, before: Field, now: Field) -> Option<Value> {

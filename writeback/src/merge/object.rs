@@ -15,12 +15,13 @@ use super::{
     fields::{Merge, MergeFindings, Sides},
     hidden::escape,
     key::{ABSENT, UNKNOWN},
+    managers::Role,
     options::Inputs,
-    origin::Origin,
+    origin::{Manager, Origin},
     record::{ROOT, Record},
     shape::{PathStep, substituted},
     unseen::OfApplier,
-    writers::{Writer, Writers},
+    writers::{Writer, Writers, owns_any},
 };
 
 /// The groups with a dot whose defaults the folder engine knows.
@@ -28,6 +29,7 @@ const BUILT_IN: [&str; 2] = ["networking.k8s.io", "rbac.authorization.k8s.io"];
 
 /// The decision about an object.
 #[derive(Default)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent findings")]
 pub(super) struct Outcome {
     /// What the document must become, if it changes.
     pub(super) write: Option<Value>,
@@ -51,6 +53,10 @@ pub(super) struct Outcome {
     pub(super) conflict: Option<Conflict>,
     /// Whether it gets no document only because it has the marks of an applier that has not written it.
     pub(super) is_copy: bool,
+    /// The field managers that have set some of its content, and that are on no list.
+    pub(super) unknown_managers: Vec<String>,
+    /// Whether it has a change that is not written, because nothing shows who writes the object.
+    pub(super) has_anonymous_edit: bool,
     /// Whether the live object has won a conflict.
     pub(super) overwrites: bool,
     /// Whether Git stays although the live object differs.
@@ -110,11 +116,10 @@ pub(super) fn compare(
     let present = later.map(cleaned).filter(|present| !inputs.has_author() || is_overwritten || is_undone(present));
     let present = present.as_ref().unwrap_or(&live);
 
-    let is_untouched_default_account =
-        object["kind"] == "ServiceAccount" && &*id.name == "default" && live == json!({"metadata": {}});
+    let is_untouched_default_account = origin.is_default_account && live == json!({"metadata": {}});
     let is_derived = origin.is_derived || is_untouched_default_account || is_reserved(inputs.present, object);
     let is_copy = origin.is_tracked && !version.had_document && !writers.is_from_applier();
-    let may_create = !is_derived && !is_copy && !writers.is_from_applier();
+    let may_create = !is_derived && !is_copy && !writers.is_from_applier() && writers.shows_person();
 
     let is_secret = is_secret(id);
     let comparison = Comparison { inputs, version, live: &live, present, before, writers: &writers, uid, is_secret };
@@ -133,6 +138,13 @@ pub(super) fn compare(
         record.is_from_gitops = origin.is_from_gitops();
         record.asks_to_prune = origin.asks_to_prune;
     }
+    if document.is_some() || !is_derived {
+        let is_unknown = |manager: &&Manager| inputs.options.managers.role(manager, &origin) == Role::Unknown;
+        let unknown = origin.managers.iter().filter(is_unknown).filter(|manager| owns_any(&manager.fields, &live));
+        outcome.unknown_managers = unknown.map(|manager| manager.name.clone()).collect();
+    }
+    outcome.has_anonymous_edit =
+        origin.is_anonymous() && outcome.differs && inputs.key.value(ROOT, Some(&live)) != before.root().live;
     // An undone change is reported only if an applier has undone it, not if a person has.
     if !is_overwritten {
         outcome.undone.clear();
@@ -207,11 +219,9 @@ impl Comparison<'_> {
         };
 
         Outcome {
-            is_copy: false,
             substituted: found.is_changed.then(|| self.with_identity(substituted(&merged, Some(&wanted)))),
             write: found.is_changed.then(|| self.with_identity(merged)),
             record: Some(record),
-            foreign: None,
             undone: take(&mut found.undone),
             variables: take(&mut found.variables),
             nulls: take(&mut found.nulls),
@@ -221,6 +231,7 @@ impl Comparison<'_> {
             overwrites: found.overwrites,
             differs: found.differs,
             of_applier: Some((found.of_applier, self.writers.remover == Writer::Applier)),
+            ..Outcome::default()
         }
     }
 
@@ -333,6 +344,8 @@ impl Comparison<'_> {
             uid,
             applied: writers.applied_at,
             edited: writers.edited_at(),
+            // The write that has made an open change must still look new when that change is decided again.
+            writes: if found.has_open_edit { before.writes.clone() } else { writers.writes(inputs.key) },
             is_held,
             fields,
             ..Record::default()

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Instant};
 use nsclass_manifests::folder::Folder;
 use nsclass_shared::api::{Conflicts, GitTargetSpec};
 
-use super::{ignore::Pattern, key::Key, present::Present};
+use super::{ignore::Pattern, key::Key, managers::Managers, present::Present};
 use crate::change::{Basis, Prune, Streamed, batch::Author};
 
 /// What a stored agreed state belongs to.
@@ -23,7 +23,7 @@ pub struct Options {
     /// Without an owner, the agreed state is only kept in memory.
     pub(crate) owner: Option<Owner>,
     pub(crate) conflicts: Conflicts,
-    pub(super) managers: Vec<String>,
+    pub(super) managers: Managers,
     pub(super) fields: Vec<Pattern>,
     /// Whether the target says that its variables are replaced.
     pub(super) is_substituted: bool,
@@ -35,7 +35,7 @@ impl Options {
         Self {
             owner: Some(owner),
             conflicts: spec.conflicts,
-            managers: spec.ignore_managers.clone(),
+            managers: Managers { people: spec.person_managers.clone(), ignored: spec.ignore_managers.clone() },
             fields: spec.ignore_fields.iter().filter_map(|path| Pattern::parse(path)).collect(),
             is_substituted: spec.substituted,
         }

@@ -13,6 +13,8 @@ use nsclass_shared::{
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::{key::Key, record::ROOT};
+
 /// The metadata that is not written to Git, but decides what is.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
@@ -23,6 +25,8 @@ pub(crate) struct Origin {
     pub(super) is_managed: bool,
     /// Whether it is a Namespace or the `ServiceAccount` `default`, on which a class only sets single fields.
     pub(super) is_host: bool,
+    /// Whether it is the `ServiceAccount` `default`.
+    pub(super) is_default_account: bool,
     /// Whether a controller, a class or Helm makes the object from something else.
     pub(crate) is_derived: bool,
     /// Whether it has the marks of Flux or Argo CD. Unlike the managers, they outlast a restore.
@@ -47,6 +51,14 @@ pub(super) struct Manager {
     pub(super) fields: Value,
 }
 
+impl Manager {
+    /// The hash of its last write. It stays if the entry only loses fields to another manager.
+    pub(super) fn last_write(&self, key: &Key) -> u64 {
+        let second = self.time.map_or(0, Timestamp::as_second);
+        key.text(ROOT, &format!("{} {} {} {second}", self.name, self.operation, self.subresource))
+    }
+}
+
 impl Origin {
     /// Reads an object as the API server returns it.
     fn of(object: &Value) -> Self {
@@ -65,6 +77,7 @@ impl Origin {
             uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
             is_managed,
             is_host: Host::of(&identity).is_some(),
+            is_default_account: object["kind"] == "ServiceAccount" && metadata["name"] == "default",
             is_derived,
             is_tracked: TOOLS.iter().any(|tool| tool.is_gitops && tool.has_made(metadata)),
             asks_to_prune: metadata["annotations"][PRUNE_ANNOTATION] == "true",
@@ -83,6 +96,12 @@ impl Origin {
     pub(super) fn is_from_gitops(&self) -> bool {
         let mut tools = self.managers.iter().filter_map(|manager| Tool::of_manager(&manager.name));
         self.is_tracked || tools.any(|tool| tool.is_gitops)
+    }
+
+    /// Whether nothing shows who writes it. Kubernetes records no updates of an object without `managedFields`. A person
+    /// has usually made such an object, but not the account `default`, which classes and platforms change too.
+    pub(super) fn is_anonymous(&self) -> bool {
+        self.is_default_account && self.managers.is_empty()
     }
 
     /// Whether somebody has used its subresource `scale`.

@@ -10,7 +10,7 @@ use nsclass_manifests::identity::LiveId;
 use nsclass_shared::reconcile::namespace::Exceptions;
 use serde_json::Value;
 
-use super::{origin::Origin, writers::Writers};
+use super::{managers::Managers, origin::Origin, writers::Writers};
 use crate::change::{Resync, Streamed, Unfit, What, batch::Step};
 
 /// A queued version of an object.
@@ -93,8 +93,8 @@ impl Present {
         !self.exists(id) && (self.objects.contains_key(id) || self.listed.contains(&Streamed::around(id)))
     }
 
-    /// What has happened to an object after this version. `ignored` is `ignoreManagers`.
-    pub(super) fn after(&self, id: &LiveId, version: &Arc<Value>, ignored: &[String]) -> Afterwards<'_> {
+    /// What has happened to an object after this version.
+    pub(super) fn after(&self, id: &LiveId, version: &Arc<Value>, managers: &Managers) -> Afterwards<'_> {
         if self.converted.contains_key(id) {
             return Afterwards::default();
         }
@@ -102,7 +102,7 @@ impl Present {
             return Afterwards::default();
         };
 
-        let before_reset = self.last_before_reset(id, version, ignored);
+        let before_reset = self.last_before_reset(id, version, managers);
         let last = before_reset.unwrap_or(latest);
         let later = if Arc::ptr_eq(last, version) { None } else { Some(&**last) };
         Afterwards { later, is_healed: before_reset.is_some() }
@@ -110,7 +110,7 @@ impl Present {
 
     /// The version that the next write of an applier after `version` has replaced. `None` if there is no such write,
     /// or if it came later than the commit window.
-    fn last_before_reset(&self, id: &LiveId, version: &Arc<Value>, ignored: &[String]) -> Option<&Arc<Value>> {
+    fn last_before_reset(&self, id: &LiveId, version: &Arc<Value>, managers: &Managers) -> Option<&Arc<Value>> {
         let arrivals = self.versions.get(id)?;
         let position = arrivals.iter().position(|queued| Arc::ptr_eq(&queued.object, version))?;
         let from_version = &arrivals[position..];
@@ -119,7 +119,8 @@ impl Present {
         }
 
         // The time of the applier's last write only grows.
-        let applied_at = |object: &Value| Writers::new(object, &Origin::attached(object), ignored, 0, false).applied_at;
+        let applied_at =
+            |object: &Value| Writers::new(object, &Origin::attached(object), managers, 0, false).applied_at;
         let last_apply = applied_at(version);
         let reset_index = from_version.partition_point(|queued| applied_at(&queued.object) <= last_apply);
         let reset = from_version.get(reset_index)?;

@@ -29,6 +29,9 @@ pub(crate) struct Record {
     pub(super) applied: i64,
     /// When a person last wrote it, in seconds, or 0.
     pub(super) edited: i64,
+    /// The hash of the last write of each field manager. Empty if they are not known.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) writes: Vec<u64>,
     /// Whether the document stays if the object is deleted, because that may not be what a person wanted.
     pub(super) is_held: bool,
     /// Whether no rule selects the object any longer.

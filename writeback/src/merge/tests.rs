@@ -8,6 +8,7 @@ mod deletions;
 mod fields;
 mod histories;
 mod not_written;
+mod people;
 mod requests;
 mod rules;
 mod world;

@@ -1,7 +1,7 @@
 //! Tells from `managedFields` who changed a field (folders.md F37).
 //!
-//! An **applier** is a tool that applies manifests: Flux, Argo CD, Helm, or a field manager in `ignoreManagers`. Every
-//! manager that is neither an applier nor a known controller counts as a **person**, whose changes are written to Git.
+//! Only the changes of a **person** are written to Git. An **applier** is a tool that applies manifests, such as Flux,
+//! or any manager that is not known. [`super::managers`] has the names.
 //!
 //! Each manager lists the fields that it owns in the format `FieldsV1`:
 //!
@@ -17,18 +17,15 @@
 //! the same event.
 
 use jiff::Timestamp;
-use nsclass_manifests::appliers::Tool;
 use nsclass_shared::names::FIELD_MANAGER;
 use serde_json::{Map, Value};
 
 use super::{
+    key::Key,
+    managers::{Managers, Role},
     origin::{Manager, Origin},
     shape::{PathStep, Shape, is_collection, is_replicas},
 };
-
-/// The field managers of the controllers of Kubernetes, autoscalers, Argo Rollouts and Reloader.
-const CONTROLLERS: [&str; 5] =
-    ["kube-controller-manager", "horizontal-pod-autoscaler", "keda", "rollouts-controller", "Reloader"];
 
 /// Who changed a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +57,8 @@ enum Share {
 pub(super) struct Writers<'a> {
     object: &'a Value,
     managers: Vec<(Writer, &'a Manager)>,
+    /// See [`Origin::is_anonymous`].
+    is_anonymous: bool,
     /// When an applier last wrote the object, in Unix seconds, or 0.
     pub(super) applied_at: i64,
     /// Who has removed the fields that are gone since the previous version of the object.
@@ -72,32 +71,32 @@ pub(super) struct Writers<'a> {
 }
 
 impl<'a> Writers<'a> {
-    /// `ignored` is `ignoreManagers`, and `previously_applied_at` is [`Self::applied_at`] of the previous version.
+    /// `previously_applied_at` is [`Self::applied_at`] of the previous version.
     /// `is_listed` means that the object comes from a list, so versions in between can have been missed.
     pub(super) fn new(
         object: &'a Value,
         origin: &'a Origin,
-        ignored: &[String],
+        listed: &Managers,
         previously_applied_at: i64,
         is_listed: bool,
     ) -> Self {
-        let writer = |name: &String| match name.as_str() {
-            known if CONTROLLERS.contains(&known) => Writer::Controller,
-            // On other objects, the fields of our controller are those that a class has left to the team.
-            FIELD_MANAGER if origin.is_host => Writer::Controller,
-            known if Tool::of_manager(known).is_some() || ignored.contains(name) => Writer::Applier,
-            _ => Writer::Person,
+        let writer = |manager| match listed.role(manager, origin) {
+            Role::Person => Writer::Person,
+            Role::Applier | Role::Unknown => Writer::Applier,
+            Role::Controller => Writer::Controller,
         };
-        let managers: Vec<_> = origin.managers.iter().map(|manager| (writer(&manager.name), manager)).collect();
+        let managers: Vec<_> = origin.managers.iter().map(|manager| (writer(manager), manager)).collect();
+        let is_anonymous = origin.is_anonymous();
 
         let appliers = managers.iter().filter(|(writer, _)| *writer == Writer::Applier);
         let applied_at = appliers.filter_map(|(_, manager)| Some(manager.time?.as_second())).max().unwrap_or_default();
         let remover = match (applied_at > previously_applied_at, is_listed) {
+            (false, _) if is_anonymous => Writer::Nobody,
             (false, _) => Writer::Person,
             (true, false) => Writer::Applier,
             (true, true) => Writer::Unclear,
         };
-        Self { object, managers, applied_at, remover, is_autoscaled: Some(false), is_complete: false }
+        Self { object, managers, is_anonymous, applied_at, remover, is_autoscaled: Some(false), is_complete: false }
     }
 
     /// Adds the `apiVersion` of the object, and whether an autoscaler scales it. If one does, every manager of the
@@ -120,7 +119,7 @@ impl<'a> Writers<'a> {
         // Kubernetes records a null in place of a structure as a removal.
         let is_removal = |value: &&Value| value.is_null() && self.share(Writer::Person, path) < Share::Field;
         let Some(value) = value.filter(|value| !is_removal(value)) else { return self.remover };
-        if self.is_injected(path) {
+        if self.is_anonymous || self.is_injected(path) {
             return Writer::Nobody;
         }
 
@@ -177,6 +176,25 @@ impl<'a> Writers<'a> {
             }
         }
         is_keyed && self.is_complete
+    }
+
+    /// The hashes of the last write of each manager.
+    pub(super) fn writes(&self, key: &Key) -> Vec<u64> {
+        self.managers.iter().map(|(_, manager)| manager.last_write(key)).collect()
+    }
+
+    /// Whether people own this field as one value, such as a list without keys, and only other managers have written
+    /// since the `earlier` [writes](Self::writes). Then admission has changed it during one of those writes. Kubernetes
+    /// records the owners before admission runs, so the field has kept its owner.
+    pub(super) fn is_changed_by_admission(&self, path: &[PathStep], key: &Key, earlier: &[u64]) -> bool {
+        // A scaling has no time, so it can always be new.
+        let may_be_new = |manager: &Manager| manager.time.is_none() || !earlier.contains(&manager.last_write(key));
+        let is_new = |manager: &Manager| manager.time.is_some() && may_be_new(manager);
+        let owns = |manager: &&Manager| share(&manager.fields, self.object, path).is_some();
+
+        matches!(self.share(Writer::Person, path), Share::Ancestor | Share::Field)
+            && !self.people().filter(owns).any(may_be_new)
+            && self.managers.iter().any(|(_, manager)| is_new(manager))
     }
 
     /// Whether a person has set the field or a part of it.
@@ -269,9 +287,9 @@ impl<'a> Writers<'a> {
         applies.any(|(_, manager)| share(&manager.fields, self.object, path) >= Some(Share::Field))
     }
 
-    /// Whether this is the field of the replicas, and no autoscaler targets the object.
-    pub(super) fn is_scaled_by_hand(&self, path: &[PathStep]) -> bool {
-        is_replicas(path) && self.is_autoscaled == Some(false)
+    /// Whether a person has written the object, or can have made it without being recorded.
+    pub(super) fn shows_person(&self) -> bool {
+        self.people().next().is_some() || (self.managers.is_empty() && !self.is_anonymous)
     }
 
     /// Whether the object comes from an applier, which has done more than to annotate or scale it.
@@ -291,6 +309,20 @@ impl<'a> Writers<'a> {
         let managers = self.managers.iter().filter(|(role, _)| *role == writer);
         managers.filter_map(|(_, manager)| share(&manager.fields, self.object, path)).max().unwrap_or(Share::Nothing)
     }
+}
+
+/// Whether a manager's `FieldsV1` has any field of this content. The content lacks what is never written, such as
+/// finalizers.
+pub(super) fn owns_any(fields: &Value, content: &Value) -> bool {
+    let Some(fields) = fields.as_object() else { return false };
+    fields.iter().any(|(name, inner)| match name.strip_prefix("f:") {
+        Some(key) => content.get(key).is_some_and(|value| !value.is_object() || owns_structure(inner, value)),
+        None => false,
+    })
+}
+
+fn owns_structure(fields: &Value, content: &Value) -> bool {
+    fields.as_object().is_some_and(Map::is_empty) || owns_any(fields, content)
 }
 
 /// What one manager's `FieldsV1` owns at a path, if anything. The object supplies the keys of list elements.

@@ -42,6 +42,7 @@ pub(crate) fn target(namespace: &str, name: &str, branch: &str, path: &str) -> G
         prune: nsclass_shared::api::Prune::default(),
         substituted: false,
         conflicts: nsclass_shared::api::Conflicts::default(),
+        person_managers: vec![],
         ignore_managers: vec![],
         ignore_fields: vec![],
         new_files: nsclass_shared::api::FileStyle::default(),

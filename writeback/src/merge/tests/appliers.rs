@@ -107,24 +107,22 @@ fn f61_a_reset_cancels_an_edit_only_after_the_commit_window() {
 }
 
 #[test]
-fn f37_scaling_to_zero_is_a_persons_change_unless_an_autoscaler_targets_the_object() {
+fn f37_a_scaling_to_or_from_zero_is_a_conflict_unless_an_autoscaler_targets_the_object() {
     let deployment = |replicas: u8| object("Deployment", &json!({"paused": true, "replicas": replicas}));
-    for (autoscaled, expected) in [(vec![], 0), (vec![("Deployment".to_owned(), "web".to_owned())], 3)] {
-        let mut world = World::agreed_on(&[deployment(3)]);
-        world.autoscaled = Some(autoscaled);
-        world.put(&owned(deployment(0), &[manager(FLUX, 1, &json!({"f:spec": {"f:paused": {}}}))]));
-        assert_eq!((&world.git["web"], &*world.conflicts()), (&deployment(expected), ""));
-        world.put(&owned(deployment(3), &[manager(FLUX, 1, &json!({"f:spec": {"f:paused": {}}}))]));
-        assert_eq!((&world.git["web"], &*world.conflicts()), (&deployment(3), ""));
-    }
-}
+    let scaled = |replicas| owned(deployment(replicas), &[manager(FLUX, 1, &json!({"f:spec": {"f:paused": {}}}))]);
+    for (stated, live) in [(3, 0), (0, 3)] {
+        for (autoscaled, is_conflict) in [(vec![], true), (vec![("Deployment".to_owned(), "web".to_owned())], false)] {
+            let mut world = World::agreed_on(&[deployment(stated)]);
+            world.options.conflicts = Conflicts::KeepLive;
+            world.autoscaled = Some(autoscaled);
 
-#[test]
-fn f37_helm_argo_rollouts_and_reloader_are_not_people() {
-    for (name, expected) in [("helm", "1"), ("rollouts-controller", "1"), ("Reloader", "1"), ("kubectl", "2")] {
-        let mut world = World::agreed_on(&[map("m", &json!({"a": "1"}))]);
-        world.put(&owned(map("m", &json!({"a": "2"})), &[manager(name, 1, &json!({"f:data": {"f:a": {}}}))]));
-        assert_eq!((&world.git["m"]["data"]["a"], &*world.conflicts()), (&json!(expected), ""), "{name}");
+            world.put(&scaled(live));
+            assert_eq!(world.git["web"], deployment(stated));
+            assert_eq!(world.conflicts().contains("who has changed spec.replicas"), is_conflict);
+
+            world.put(&scaled(stated));
+            assert_eq!((&world.git["web"], &*world.conflicts()), (&deployment(stated), ""));
+        }
     }
 }
 
@@ -161,7 +159,7 @@ fn f37_a_restored_object_of_an_applier_gets_no_document() {
         let mut restored = map("m", &json!({"password": "canary-value"}));
         restored["metadata"][keys][key] = json!("other");
         let mut world = World::new(&[]);
-        let restored = owned(restored, &[manager("velero-server", 1, &json!({"f:data": {"f:password": {}}}))]);
+        let restored = owned(restored, &[manager("kubectl-create", 1, &json!({"f:data": {"f:password": {}}}))]);
         world.put(&restored);
         assert_eq!((world.git.contains_key("m"), world.notes.is_empty()), (is_written, is_written), "{key}");
 

@@ -150,6 +150,7 @@ fn f79_an_exception_and_the_default_account_get_no_new_document() {
         "apiVersion": "v1", "kind": "ServiceAccount", "metadata": { "name": "default", "namespace": "pay" },
         "automountServiceAccountToken": false,
     });
+    let account = owned(account, &[manager("kubectl", 1, &json!({ "f:automountServiceAccountToken": {} }))]);
     let objects = [account, settings("info"), map("other", &json!({ "a": "b" }))];
 
     for (exceptions, documents) in

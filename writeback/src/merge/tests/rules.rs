@@ -85,7 +85,7 @@ fn f37_replicas_are_written_only_if_a_person_owns_them_and_no_autoscaler_sets_th
         ("f:paused", Some(vec![]), false, true),
     ] {
         let mut world = World::agreed_on(&[object("Deployment", &json!({"paused": true}))]);
-        let managers = [manager("k3s", 1, &json!({"f:spec": {field: {}}}))];
+        let managers = [manager("kubectl", 1, &json!({"f:spec": {field: {}}}))];
         world.autoscaled = autoscaled;
         for _ in 0..2 {
             world.put(&owned(object("Deployment", &json!({"paused": true, "replicas": 3})), &managers));
@@ -152,7 +152,7 @@ fn f37_the_service_account_default_gets_a_document_once_it_is_changed() {
     world.put(&account);
     assert!(world.git.is_empty());
     account["automountServiceAccountToken"] = json!(false);
-    world.put(&account);
+    world.put(&owned(account.clone(), &[manager("kubectl", 1, &json!({"f:automountServiceAccountToken": {}}))]));
     assert_eq!(world.git["default"], account);
 }
 

@@ -1,0 +1,54 @@
+//! Tells people from tools by the name of a field manager (folders.md F37).
+//!
+//! No list of tools can be complete, so the people are listed. Whoever is on no list counts as a tool.
+
+use nsclass_manifests::appliers::Tool;
+use nsclass_shared::names::FIELD_MANAGER;
+
+use super::origin::{Manager, Origin};
+
+/// The field managers of the controllers of Kubernetes, autoscalers, Argo Rollouts and Reloader.
+const CONTROLLERS: [&str; 5] =
+    ["kube-controller-manager", "horizontal-pod-autoscaler", "keda", "rollouts-controller", "Reloader"];
+/// Kubernetes gives this manager the fields that an object without `managedFields` had before its first apply.
+const UNRECORDED: &str = "before-first-apply";
+/// The names of kubectl where a command has no manager of its own, such as `kubectl-edit`.
+const KUBECTL: [&str; 2] = ["kubectl", "kubectl.exe"];
+/// The manager of our command-line tool.
+const NSCLASS: &str = "nsclass";
+
+/// What is behind a field manager.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    Person,
+    /// A tool that applies manifests.
+    Applier,
+    Controller,
+    /// It is on no list, and is treated like an applier.
+    Unknown,
+}
+
+/// The field managers that a target lists.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Managers {
+    /// `personManagers`.
+    pub(super) people: Vec<String>,
+    /// `ignoreManagers`.
+    pub(super) ignored: Vec<String>,
+}
+
+impl Managers {
+    /// The role of a manager of the object with this origin.
+    pub(super) fn role(&self, manager: &Manager, origin: &Origin) -> Role {
+        let name = manager.name.as_str();
+        if CONTROLLERS.contains(&name) || (name == FIELD_MANAGER && origin.is_host) {
+            return Role::Controller;
+        }
+        if Tool::of_manager(name).is_some() || name == UNRECORDED || self.ignored.contains(&manager.name) {
+            return Role::Applier;
+        }
+
+        let is_kubectl = KUBECTL.contains(&name) || name.starts_with("kubectl-");
+        if is_kubectl || name == NSCLASS || self.people.contains(&manager.name) { Role::Person } else { Role::Unknown }
+    }
+}

@@ -1,0 +1,151 @@
+//! Only the changes of people are written.
+
+use nsclass_shared::{api::Conflicts, names::FIELD_MANAGER};
+use serde_json::{Value, json};
+
+use super::{
+    rules::{object, owned},
+    world::{FLUX, World, id, manager, map},
+};
+
+fn settings(level: &str) -> Value {
+    map("settings", &json!({ "level": level }))
+}
+
+fn set_by(name: &str, level: &str) -> Value {
+    owned(settings(level), &[manager(name, 1, &json!({ "f:data": { "f:level": {} } }))])
+}
+
+#[test]
+fn f37_only_kubectl_nsclass_and_the_listed_managers_are_people() {
+    let people = ["kubectl", "kubectl.exe", "kubectl-edit", "nsclass", "dashboard"];
+    let known_tools = [FLUX, "helm", "Reloader", "kube-controller-manager", "kubectl-pipeline", "on-both-lists"];
+    let unknown = ["sleeper", "kubectlish", "nsclass-tests", FIELD_MANAGER];
+    for name in people.iter().chain(&known_tools).chain(&unknown) {
+        for documents in [vec![settings("info")], vec![]] {
+            let mut world = World::agreed_on(&documents);
+            world.options.conflicts = Conflicts::KeepLive;
+            world.options.managers.people = ["dashboard", "on-both-lists", FLUX].map(String::from).into();
+            world.options.managers.ignored = ["kubectl-pipeline", "on-both-lists"].map(String::from).into();
+
+            world.put(&set_by(name, "debug"));
+
+            let expected = if people.contains(name) { vec![settings("debug")] } else { documents };
+            assert_eq!(world.git.values().cloned().collect::<Vec<_>>(), expected, "{name}");
+            assert_eq!(world.conflicts(), "", "{name}");
+            assert_eq!(world.not_written.len(), usize::from(unknown.contains(name)), "{name}");
+        }
+    }
+}
+
+#[test]
+fn f37_an_unknown_manager_is_reported_once_and_its_earlier_edits_are_not_written_later() {
+    let mut world = World::agreed_on(&[settings("info")]);
+    world.put(&set_by("dashboard", "debug"));
+    world.put(&set_by("dashboard", "trace"));
+    insta::assert_snapshot!(world.not_written.join("\n"), @r#"the field manager "dashboard" has written configmaps pay/settings, and is not known as a person, so its changes are not written to Git. If people use it, add it to spec.personManagers, and commit its earlier edits by hand. If it is a tool, add it to spec.ignoreManagers"#);
+
+    world.options.managers.people = vec!["dashboard".into()];
+    world.list_maps(&[set_by("dashboard", "trace")]);
+    assert_eq!(world.git["settings"], settings("info"));
+
+    // After the remedy, its edits are written.
+    world.git.insert("settings".into(), settings("trace"));
+    world.list_maps(&[set_by("dashboard", "trace")]);
+    world.put(&set_by("dashboard", "warn"));
+    assert_eq!(world.git["settings"], settings("warn"));
+}
+
+#[test]
+fn f37_a_manager_that_only_sets_what_is_never_written_is_not_reported() {
+    let mut live = set_by("kubectl-create", "info");
+    live["metadata"]["finalizers"] = json!(["example.com/backup"]);
+    let finalizer = manager("backup", 2, &json!({ "f:metadata": { "f:finalizers": { ".": {} } } }));
+    live["metadata"]["managedFields"].as_array_mut().unwrap().push(finalizer);
+    let mut world = World::agreed_on(&[settings("info")]);
+
+    world.put(&live);
+
+    assert_eq!(world.not_written, [""; 0]);
+}
+
+#[test]
+fn f37_what_admission_adds_to_a_list_during_the_write_of_another_manager_is_never_committed() {
+    // `args` has no keys. Write-back tells tolerations apart by their key, but Kubernetes does not.
+    for (field, own, added, edit) in [
+        ("args", json!("--serve"), json!("--token=canary-token"), json!("--verbose")),
+        ("tolerations", json!({ "key": "spot" }), json!({ "key": "canary-token" }), json!({ "key": "gpu" })),
+    ] {
+        let owner = |second| manager("kubectl-create", second, &json!({ "f:spec": { format!("f:{field}"): {} } }));
+        // The label comes in the same second as the object.
+        let labeller = manager("kubectl-label", 1, &json!({ "f:metadata": { "f:labels": { "f:team": {} } } }));
+        let labelled = |items: Value| {
+            let mut object = object("Release", &json!({ field: items }));
+            object["metadata"]["labels"] = json!({ "team": "pay" });
+            object
+        };
+        let document = object("Release", &json!({ field: [own] }));
+        let mut world = World::new(std::slice::from_ref(&document));
+        world.put(&owned(document, &[owner(1)]));
+        world.restart();
+
+        world.put(&owned(labelled(json!([own, added])), &[owner(1), labeller.clone()]));
+        assert_eq!(world.git["web"], labelled(json!([own])), "{field}");
+        assert!(world.notes.concat().contains("admission has added"), "{field}: {:?}", world.notes);
+
+        world.put(&owned(labelled(json!([own, added, edit])), &[owner(2), labeller]));
+        assert!(!world.git["web"].to_string().contains("canary"), "{field}: {}", world.git["web"]);
+    }
+}
+
+#[test]
+fn f37_a_list_is_written_if_its_owner_has_written_too_or_nobody_else_has() {
+    let release = |args: &[&str]| object("Release", &json!({ "args": args }));
+    let owner = |second| manager("kubectl-edit", second, &json!({ "f:spec": { "f:args": {} } }));
+    let other = manager("kubectl-label", 2, &json!({ "f:metadata": { "f:labels": {} } }));
+    for managers in [vec![owner(2), other], vec![owner(1)]] {
+        let mut world = World::new(&[release(&["a"])]);
+        world.put(&owned(release(&["a"]), &[owner(1)]));
+
+        world.put(&owned(release(&["a", "b"]), &managers));
+
+        assert_eq!(world.git["web"], release(&["a", "b"]), "{managers:?}");
+    }
+}
+
+#[test]
+fn f37_a_stored_state_without_the_writes_of_managers_loses_no_edit() {
+    let mut world = World::new(&[settings("info")]);
+    world.put(&set_by("kubectl-edit", "info"));
+    world.agreed.update(&id(&settings("info")), |record| record.writes.clear());
+    world.restart();
+
+    world.list_maps(&[set_by("kubectl-edit", "debug")]);
+
+    assert_eq!(world.git["settings"], settings("debug"));
+}
+
+#[test]
+fn f37_without_managed_fields_only_the_account_default_shows_no_person() {
+    for (name, is_written) in [("default", false), ("builder", true)] {
+        let account = |secrets: Option<Value>| {
+            let metadata = json!({ "name": name, "namespace": "pay" });
+            let mut account = json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata });
+            if let Some(secrets) = secrets {
+                account["imagePullSecrets"] = secrets;
+            }
+            account
+        };
+        let [bare, changed] = [None, Some(json!([{ "name": "registry" }]))].map(account);
+
+        for (documents, live) in [(vec![bare.clone()], &changed), (vec![changed.clone()], &bare), (vec![], &changed)] {
+            let mut world = World::agreed_on(&documents);
+            world.put(live);
+            world.put(live);
+
+            let expected = if is_written { Some(live) } else { documents.first() };
+            assert_eq!(world.git.get(name), expected);
+            assert_eq!(world.not_written.len(), usize::from(!is_written), "{:?}", world.not_written);
+        }
+    }
+}
