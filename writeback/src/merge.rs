@@ -11,6 +11,7 @@ mod decide;
 mod deletions;
 mod documents;
 mod fields;
+mod going_back;
 mod hidden;
 mod ignore;
 mod key;

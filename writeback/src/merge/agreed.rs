@@ -16,6 +16,7 @@ use serde_json::Value;
 use super::{
     conflict::{Conflict, sentences},
     documents::{Documents, content, includers},
+    going_back::{can_be_rolled_back, note_stated},
     hidden::Hidden,
     key::{ABSENT, Key, UNKNOWN},
     record::{ROOT, Record},
@@ -135,7 +136,13 @@ impl Agreed {
         for id in ids.filter(|id| only.as_ref().is_none_or(|only| only.contains(id))) {
             let Some(document) = documents.take(id) else { continue };
             self.observe(key, id, &document, None);
-            self.update(id, |record| withdraw(key, record, &content(document)));
+            let document = content(document);
+            self.update(id, |record| {
+                withdraw(key, record, &document);
+                if can_be_rolled_back(id) {
+                    note_stated(key, record, &document);
+                }
+            });
         }
         let all: Vec<LiveId> = self.orphans.keys().cloned().collect();
         for id in edited.unwrap_or(&all) {

@@ -18,6 +18,10 @@ pub(crate) enum Conflict {
     Hidden(Vec<String>),
     /// As `Hidden`, where the document never had a variable or encrypted text.
     Replaced(Vec<String>),
+    /// A rollback cannot be written whole because of these fields.
+    RolledBack(Vec<String>),
+    /// An apply has given these fields earlier values of the document.
+    Reverted(Vec<String>),
     Replicas,
     Encrypted,
     DocumentDeleted,
@@ -71,6 +75,16 @@ impl fmt::Display for Conflict {
             Self::FieldsNearReplaced(paths) => write!(
                 f,
                 "Git and the live object disagree on {}. A value of this object differed from the folder when it was applied. Admission may replace it, as for a mirror or a digest, or it was applied and then reverted in Git. Only spec.replicas is written until the folder is applied again. To keep the live change, first {BY_HAND}",
+                few(paths)
+            ),
+            Self::RolledBack(paths) => write!(
+                f,
+                "it was rolled back, and {} has changed in Git too, or has a value that was not seen in the document and can be an old secret. So no change of this object but spec.replicas is written; undo the rollback, or {BY_HAND}",
+                few(paths)
+            ),
+            Self::Reverted(paths) => write!(
+                f,
+                "kubectl apply has brought back an earlier value of {}, as from an old checkout, so the other changes of this object wait; pull and apply the folder, or commit the live value",
                 few(paths)
             ),
             Self::Replicas => f.write_str(

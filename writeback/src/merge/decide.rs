@@ -406,6 +406,11 @@ impl Decider<'_> {
         {
             note(&mut self.out.undone, id, paths, "that place is hidden, and an applier has undone it");
         }
+        if version.is_healed
+            && let Some(Conflict::RolledBack(paths) | Conflict::Reverted(paths)) = &outcome.conflict
+        {
+            note(&mut self.out.undone, id, paths, "it brought back an older value, and an applier has undone it");
+        }
         if outcome.overwrites {
             self.out.overwritten.insert(id.clone());
         }
@@ -544,6 +549,8 @@ impl Decider<'_> {
                 *outcome = write_only_replicas();
             }
             outcome.conflict = conflict;
+        } else if let Some(Conflict::RolledBack(paths) | Conflict::Reverted(paths)) = &mut outcome.conflict {
+            *paths = paths.iter().map(safe_path).collect();
         }
 
         let Outcome { undone, variables, nulls, injected, rolled_back, .. } = outcome;

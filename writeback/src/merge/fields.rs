@@ -15,8 +15,10 @@ use nsclass_manifests::{env, live::means_the_same};
 use serde_json::{Value, json};
 
 use super::{
+    going_back::{GoingBack, is_earlier, is_proven},
     hidden::{substituted_keys, variable_texts},
     key::{ABSENT, Key, UNKNOWN},
+    origin::Manager,
     record::{Field, Record},
     shape::{Children, PathStep, Shape, display, has_labels, interleave, is_blank, is_collection, is_replicas},
     unseen::{OfApplier, Unseen, new_texts, only_adds_keys, texts},
@@ -68,6 +70,7 @@ pub(super) struct MergeFindings {
     /// Whether a controller changed such a field.
     pub(super) is_controlled: bool,
     pub(super) of_applier: OfApplier,
+    pub(super) going_back: GoingBack,
     /// The hashes of the values that the document no longer has.
     pub(super) replaced: Vec<u64>,
     /// How many changes of Git are not live yet.
@@ -88,6 +91,8 @@ pub(super) struct Merge<'a> {
     pub(super) is_healed: bool,
     /// Whether its kind is a custom one, whose defaults are not known.
     pub(super) is_custom: bool,
+    /// Whether `kubectl rollout undo` knows its kind.
+    pub(super) can_be_rolled_back: bool,
     /// Whether all changes but that of `spec.replicas` stay open.
     pub(super) only_replicas: bool,
     pub(super) path: Vec<PathStep>,
@@ -159,12 +164,50 @@ impl Merge<'_> {
             self.found.of_applier.unseen.push(Unseen { path: self.path.clone(), texts, is_certain: false });
         }
 
+        if self.holds_older_value(sides, before, now) {
+            self.found.differs = true;
+            self.found.has_open_edit = true;
+            self.found.unapplied += usize::from(before.git != now.git);
+            self.found.fields.push(Field { shape: 0, ..before });
+            return sides.git.cloned();
+        }
+
         let is_current = sides.present == sides.live;
         let takes_live = self.takes_live(before, now, sides.live, is_current);
         if !takes_live {
             return sides.git.cloned();
         }
         self.replace_with_live(sides, before, now)
+    }
+
+    /// Notes whether a person has brought back an older value of this field. Returns whether it must not be written.
+    fn holds_older_value(&mut self, sides: Sides<'_>, before: Field, now: Field) -> bool {
+        let Some(wanted) = sides.wanted else { return false };
+        if !matches!(self.writer_of_change(before, now, sides.live), Some(Writer::Person | Writer::Unclear)) {
+            return false;
+        }
+
+        let is_rollback = self.can_be_rolled_back
+            && (self.writers.is_set_with(&self.path, Manager::is_rollback) || self.before.unproven.contains(&now.path));
+        if is_rollback {
+            self.found.going_back.has_rollback = true;
+            let value = self.writers.owned(&mut self.path, wanted, sides.live);
+            if is_proven(self.key, self.before, (&self.path, now.path), &value) {
+                return false;
+            }
+            self.found.going_back.unproven.push((now.path, display(&self.path)));
+            return true;
+        }
+
+        let is_reverted = self.writers.is_set_with(&self.path, Manager::is_kubectl_apply)
+            && sides.present == sides.live
+            && is_earlier(self.key, self.before, now.path, wanted);
+        if is_reverted && self.keeps_live {
+            self.found.overwrites = true;
+        } else if is_reverted {
+            self.found.going_back.reverted.push(display(&self.path));
+        }
+        is_reverted && !self.keeps_live
     }
 
     /// Replaces the value of Git with the live one, and records the new state of the field.

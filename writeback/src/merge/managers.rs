@@ -37,6 +37,19 @@ pub(super) struct Managers {
     pub(super) ignored: Vec<String>,
 }
 
+impl Manager {
+    /// Whether this is the entry of `kubectl rollout undo`. The other commands have a name of their own, apply on the
+    /// server, or use a subresource.
+    pub(super) fn is_rollback(&self) -> bool {
+        KUBECTL.contains(&&*self.name) && self.operation == "Update" && self.subresource.is_empty()
+    }
+
+    /// Whether this is an entry of `kubectl apply`.
+    pub(super) fn is_kubectl_apply(&self) -> bool {
+        self.name == "kubectl-client-side-apply" || (KUBECTL.contains(&&*self.name) && self.operation == "Apply")
+    }
+}
+
 impl Managers {
     /// The role of a manager of the object with this origin.
     pub(super) fn role(&self, manager: &Manager, origin: &Origin) -> Role {

@@ -13,6 +13,7 @@ use super::{
     conflict::Conflict,
     documents::{IDENTITY, content, document_hash, is_secret},
     fields::{Merge, MergeFindings, Sides},
+    going_back::{GoingBack, can_be_rolled_back, note_stated},
     hidden::escape,
     key::{ABSENT, UNKNOWN},
     managers::Role,
@@ -206,8 +207,31 @@ impl Comparison<'_> {
     }
 
     fn by_field(&self, document: &Value) -> Outcome {
+        let (outcome, going_back) = self.merge_fields(document);
+        let conflicts = if let Some(Conflict::Fields(paths)) = &outcome.conflict { &paths[..] } else { &[] };
+        let Some(conflict) = going_back.conflict(conflicts) else { return outcome };
+
+        // An older state is written whole or not at all. The number of replicas depends on no other field.
+        let only_replicas = Comparison { version: LiveVersion { only_replicas: true, ..self.version }, ..*self };
+        let (mut held, _) = only_replicas.merge_fields(document);
+        let is_scaled = held.write.as_ref().is_some_and(|new| new["spec"]["replicas"] != document["spec"]["replicas"]);
+        if !is_scaled {
+            held = Outcome { record: Some(self.before.clone()), of_applier: held.of_applier, ..Outcome::default() };
+        }
+        if let Some(record) = &mut held.record {
+            record.unproven = going_back.unproven.iter().map(|(path, _)| *path).collect();
+        }
+        Outcome { conflict: Some(conflict), differs: true, ..held }
+    }
+
+    fn merge_fields(&self, document: &Value) -> (Outcome, GoingBack) {
         let wanted = self.wanted(Some(document));
-        let (merged, record, mut found) = self.merge(&content(document.clone()), &wanted);
+        let stated = content(document.clone());
+        let (merged, mut record, mut found) = self.merge(&stated, &wanted);
+        self.note_stated(&mut record, &stated);
+        if found.is_changed {
+            self.note_stated(&mut record, &merged);
+        }
 
         let conflicts = take(&mut found.conflicts);
         let conflict = if !conflicts.is_empty() {
@@ -218,7 +242,7 @@ impl Comparison<'_> {
             None
         };
 
-        Outcome {
+        let outcome = Outcome {
             substituted: found.is_changed.then(|| self.with_identity(substituted(&merged, Some(&wanted)))),
             write: found.is_changed.then(|| self.with_identity(merged)),
             record: Some(record),
@@ -232,6 +256,13 @@ impl Comparison<'_> {
             differs: found.differs,
             of_applier: Some((found.of_applier, self.writers.remover == Writer::Applier)),
             ..Outcome::default()
+        };
+        (outcome, found.going_back)
+    }
+
+    fn note_stated(&self, record: &mut Record, document: &Value) {
+        if can_be_rolled_back(self.version.id) {
+            note_stated(self.inputs.key, record, document);
         }
     }
 
@@ -247,6 +278,7 @@ impl Comparison<'_> {
 
         let new_content = self.writers.owned(&mut Vec::new(), &wanted, Some(self.live));
         let (_, mut record, MergeFindings { injected, .. }) = self.merge(&new_content, &wanted);
+        self.note_stated(&mut record, &new_content);
         let replicas_path = keys.iter().fold(ROOT, |path, key| self.inputs.key.text(path, key));
         for field in record.fields.iter_mut().filter(|field| field.path == replicas_path) {
             field.is_equal = false;
@@ -327,6 +359,7 @@ impl Comparison<'_> {
             is_literal: self.version.is_literal,
             is_healed: self.version.is_healed,
             is_custom: self.version.id.group.contains('.') && !BUILT_IN.contains(&&*self.version.id.group),
+            can_be_rolled_back: can_be_rolled_back(self.version.id),
             only_replicas: self.version.only_replicas,
             path: Vec::new(),
             found: MergeFindings::default(),
@@ -356,6 +389,10 @@ impl Comparison<'_> {
         record.withdrawn = before.withdrawn.iter().copied().filter(is_live).collect();
         record.earlier.clone_from(&before.earlier);
         record.remember(take(&mut found.replaced));
+        // The merge does not visit the fields inside an item that a side has lost.
+        let lost = before.fields.iter().filter(|field| field.shape == 0 && record.field(field.path).is_none());
+        record.remember(lost.map(|field| field.git).collect::<Vec<_>>());
+        record.stated.clone_from(&before.stated);
         (merged, record, found)
     }
 

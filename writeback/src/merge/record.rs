@@ -54,6 +54,13 @@ pub(crate) struct Record {
     /// The hashes of values that the document had before, oldest first. A late applier can still set them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) earlier: Vec<u64>,
+    /// The hashes of the values that the document of a workload has or had, oldest first. A rollback may restore them.
+    /// Unlike `earlier`, it has no value that was only live.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) stated: Vec<u64>,
+    /// The paths to which a rollback has given a value that can be secret. A later edit of such a field can keep it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) unproven: Vec<u64>,
     /// Only in the second record of an object, which has nothing else.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) hidden: Option<Box<Hidden>>,

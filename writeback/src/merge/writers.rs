@@ -197,6 +197,12 @@ impl<'a> Writers<'a> {
             && self.managers.iter().any(|(_, manager)| is_new(manager))
     }
 
+    /// Whether one of the people who have set the field has this kind of entry.
+    pub(super) fn is_set_with(&self, path: &[PathStep], is_of_kind: impl Fn(&Manager) -> bool) -> bool {
+        let highest = Some(self.share(Writer::Person, path));
+        self.people().any(|manager| is_of_kind(manager) && share(&manager.fields, self.object, path) == highest)
+    }
+
     /// Whether a person has set the field or a part of it.
     pub(super) fn has_edited(&self, path: &[PathStep]) -> bool {
         self.share(Writer::Person, path) >= Share::Field

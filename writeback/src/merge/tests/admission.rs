@@ -76,7 +76,7 @@ impl Edits {
             web["image"] = json!(format!("mirror/{}", web["image"].as_str().unwrap()));
         }
         *spec = json!({ "containers": [web, sidecar], "initContainers": [sidecar] });
-        owned(live, &[self.fields_of(FLUX), self.fields_of("kubectl")])
+        owned(live, &[self.fields_of(FLUX), self.fields_of("kubectl-edit")])
     }
 
     /// As in Kubernetes, no manager gets what admission adds, and a replaced value stays with its manager.

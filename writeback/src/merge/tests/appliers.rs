@@ -16,7 +16,7 @@ use crate::change::{
 
 /// A map whose keys Flux has applied at this second, except those that a person has `edited`.
 fn applied(data: &Value, second: i64, edited: &[&str]) -> Value {
-    let owner = |key: &String| if edited.contains(&&**key) { ("kubectl", 1) } else { (FLUX, second) };
+    let owner = |key: &String| if edited.contains(&&**key) { ("kubectl-edit", 1) } else { (FLUX, second) };
     let entry = |key: &String| manager(owner(key).0, owner(key).1, &json!({"f:data": {format!("f:{key}"): {}}}));
     let flux = manager(FLUX, second, &json!({"f:data": {".": {}}}));
     let managers: Vec<_> = data.as_object().unwrap().keys().map(entry).chain([flux]).collect();
@@ -138,7 +138,8 @@ fn f50_an_object_that_deletes_itself_keeps_its_document() {
 
 #[test]
 fn f37_a_hook_of_helm_gets_no_document() {
-    for (name, key, is_written) in [("helm", "a", false), ("terraform", "helm.sh/hook", false), ("kubectl", "a", true)]
+    for (name, key, is_written) in
+        [("helm", "a", false), ("terraform", "helm.sh/hook", false), ("kubectl-edit", "a", true)]
     {
         let mut hook = map("m", &json!({"password": "canary-value"}));
         hook["metadata"]["annotations"][key] = json!("pre-install");
@@ -182,7 +183,7 @@ fn f63_an_added_label_is_not_written_and_hides_its_value_nowhere_else() {
             document["metadata"][keys]["env"] = json!(value);
         }
         let mut world = World::new(std::slice::from_ref(&document));
-        for (mode, by) in [("test", FLUX), ("production", "kubectl")] {
+        for (mode, by) in [("test", FLUX), ("production", "kubectl-edit")] {
             let mut live = map("m", &json!({"mode": mode}));
             live["metadata"][keys]["env"] = json!("production");
             let added = manager(FLUX, 1, &json!({"f:metadata": {format!("f:{keys}"): {"f:env": {}}}}));
@@ -207,7 +208,7 @@ fn f63_what_is_added_to_the_placement_of_pods_hides_its_value_nowhere_else() {
         let keys: Value =
             applied.as_object().into_iter().flatten().map(|(key, _)| (format!("f:{key}"), json!({}))).collect();
         let added = manager(FLUX, 1, &json!({"f:spec": {format!("f:{field}"): keys}}));
-        for (mode, by) in [("test", FLUX), ("production", "kubectl")] {
+        for (mode, by) in [("test", FLUX), ("production", "kubectl-edit")] {
             world.put(&owned(
                 workload(&applied, mode),
                 &[added.clone(), manager(by, 1, &json!({"f:spec": {"f:mode": {}}}))],
@@ -230,7 +231,7 @@ fn f63_only_the_replicas_are_free_again_when_applier_and_document_agree() {
             world.put(&owned(deployment(value), &[manager(FLUX, second, &fields)]));
             world.restart();
         }
-        world.put(&owned(deployment(4), &[manager("kubectl", 9, &fields)]));
+        world.put(&owned(deployment(4), &[manager("kubectl-edit", 9, &fields)]));
         assert_eq!(
             (&world.git["web"], world.conflicts().is_empty()),
             (&deployment(expected), expected == 4),

@@ -150,7 +150,7 @@ fn f79_an_exception_and_the_default_account_get_no_new_document() {
         "apiVersion": "v1", "kind": "ServiceAccount", "metadata": { "name": "default", "namespace": "pay" },
         "automountServiceAccountToken": false,
     });
-    let account = owned(account, &[manager("kubectl", 1, &json!({ "f:automountServiceAccountToken": {} }))]);
+    let account = owned(account, &[manager("kubectl-edit", 1, &json!({ "f:automountServiceAccountToken": {} }))]);
     let objects = [account, settings("info"), map("other", &json!({ "a": "b" }))];
 
     for (exceptions, documents) in
@@ -255,7 +255,7 @@ fn f37_a_namespace_gets_the_keys_of_a_person_and_not_those_of_its_class() {
     live["metadata"]["annotations"] = json!({ names::LOCKED_KEYS_ANNOTATION: "tier", "contact": "platform" });
     let of_person = json!({ "f:metadata": { "f:labels": { "f:nsclass.io/name": {} } } });
     let of_class = json!({ "f:metadata": { "f:labels": { "f:tier": {} }, "f:annotations": { "f:contact": {} } } });
-    let live = owned(live, &[manager("kubectl", 1, &of_person), manager(FIELD_MANAGER, 2, &of_class)]);
+    let live = owned(live, &[manager("kubectl-edit", 1, &of_person), manager(FIELD_MANAGER, 2, &of_class)]);
 
     let bare = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": "pay" } });
     for documents in [vec![], vec![bare]] {

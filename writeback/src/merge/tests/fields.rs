@@ -125,11 +125,10 @@ fn f37_a_new_document_never_gets_the_replicas_of_an_autoscaler() {
         let mut live = web(image, "A=1");
         live["spec"]["replicas"] = json!(5);
         live["metadata"]["managedFields"] =
-            json!([("kube-controller-manager", "f:replicas"), ("kubectl", "f:template")].map(|(name, field)| manager(
-                name,
-                1,
-                &json!({"f:spec": {field: {}}})
-            )));
+            json!(
+                [("kube-controller-manager", "f:replicas"), ("kubectl-edit", "f:template")]
+                    .map(|(name, field)| manager(name, 1, &json!({"f:spec": {field: {}}})))
+            );
         world.put(&live);
         assert_eq!((&world.git["web"], &*world.conflicts()), (&web(image, "A=1"), ""));
     }
@@ -154,7 +153,8 @@ fn f37_a_change_inside_of_a_default_that_an_applier_owns_is_written() {
     for (context, fields) in [(json!({}), json!({})), (json!({"runAsUser": 7}), json!({"f:runAsUser": {}}))] {
         let mut live = web("web:1", "A=1");
         live["spec"]["template"]["spec"]["securityContext"] = context;
-        live["metadata"]["managedFields"] = json!([owns("argocd-controller", &json!({})), owns("kubectl", &fields)]);
+        live["metadata"]["managedFields"] =
+            json!([owns("argocd-controller", &json!({})), owns("kubectl-edit", &fields)]);
         world.put(&live);
     }
     assert_eq!(world.git["web"]["spec"]["template"]["spec"]["securityContext"], json!({"runAsUser": 7}));
@@ -209,7 +209,7 @@ fn f39_an_encrypted_document_that_a_person_changed_is_not_replaced() {
     world.git.get_mut("db").unwrap()["data"]["password"] = json!("ENC[2]");
     world.put(&secret("b25l", FLUX));
     assert_eq!((world.refused.len(), &*world.conflicts()), (0, ""));
-    world.put(&secret("dHdv", "kubectl"));
+    world.put(&secret("dHdv", "kubectl-edit"));
     assert!(world.refused.is_empty() && world.conflicts().contains("encrypted"), "{:?}", world.refused);
 }
 

@@ -114,7 +114,7 @@ impl History {
         };
         let applier = live.applied.map(|time| manager(FLUX, time, &fields(true)));
         object["metadata"]["managedFields"] =
-            applier.into_iter().chain([manager("kubectl", 1, &fields(false))]).collect();
+            applier.into_iter().chain([manager("kubectl-edit", 1, &fields(false))]).collect();
         object["metadata"]["uid"] = json!(live.uid.to_string());
         if let Some(time) = live.injected {
             object["data"]["injected"] = json!(format!("admission-{time}"));

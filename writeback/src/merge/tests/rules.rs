@@ -37,7 +37,7 @@ fn change(object: &Value, exists: bool) -> Work {
 #[test]
 fn f61_what_a_later_change_has_undone_is_dropped() {
     let version = |a: &str, b: &str, applied| {
-        let fields = [(FLUX, applied, "f:c"), ("kubectl", 1, "f:a"), ("kubectl", 1, "f:b")];
+        let fields = [(FLUX, applied, "f:c"), ("kubectl-edit", 1, "f:a"), ("kubectl-edit", 1, "f:b")];
         let managers = fields.map(|(name, time, key)| manager(name, time, &json!({"f:data": {key: {}}})));
         owned(map("m", &json!({"a": a, "b": b})), &managers)
     };
@@ -59,8 +59,10 @@ fn f61_what_a_later_change_has_undone_is_dropped() {
 #[test]
 fn f37_what_no_manager_owns_is_not_written() {
     let own = json!({"f:spec": {"f:template": {"f:spec": {"f:containers": {r#"k:{"name":"web"}"#: {"f:name": {}, "f:image": {}}}}}}});
-    let mut live =
-        owned(pod(&json!({"image": "web:2", "env": [{"name": "KEY", "value": "x"}]})), &[manager("kubectl", 1, &own)]);
+    let mut live = owned(
+        pod(&json!({"image": "web:2", "env": [{"name": "KEY", "value": "x"}]})),
+        &[manager("kubectl-edit", 1, &own)],
+    );
     live["spec"]["template"]["spec"]["containers"]
         .as_array_mut()
         .unwrap()
@@ -85,7 +87,7 @@ fn f37_replicas_are_written_only_if_a_person_owns_them_and_no_autoscaler_sets_th
         ("f:paused", Some(vec![]), false, true),
     ] {
         let mut world = World::agreed_on(&[object("Deployment", &json!({"paused": true}))]);
-        let managers = [manager("kubectl", 1, &json!({"f:spec": {field: {}}}))];
+        let managers = [manager("kubectl-edit", 1, &json!({"f:spec": {field: {}}}))];
         world.autoscaled = autoscaled;
         for _ in 0..2 {
             world.put(&owned(object("Deployment", &json!({"paused": true, "replicas": 3})), &managers));
@@ -102,7 +104,7 @@ fn f37_a_chosen_node_port_is_written_and_an_allocated_one_is_not() {
     let own = json!({"f:spec": {"f:type": {}, "f:ports": {r#"k:{"port":80}"#: {"f:port": {}, "f:nodePort": {}}, r#"k:{"port":81}"#: {"f:port": {}}}}});
     let live = service(json!([{"port": 80, "nodePort": 30080}, {"port": 81, "nodePort": 31234}]));
     for mut world in [World::agreed_on(&[service(json!([{"port": 80}, {"port": 81}]))]), World::new(&[])] {
-        world.put(&owned(live.clone(), &[manager("kubectl", 1, &own)]));
+        world.put(&owned(live.clone(), &[manager("kubectl-edit", 1, &own)]));
         assert_eq!(world.git["web"], service(json!([{"port": 80, "nodePort": 30080}, {"port": 81}])));
     }
 }
@@ -152,7 +154,7 @@ fn f37_the_service_account_default_gets_a_document_once_it_is_changed() {
     world.put(&account);
     assert!(world.git.is_empty());
     account["automountServiceAccountToken"] = json!(false);
-    world.put(&owned(account.clone(), &[manager("kubectl", 1, &json!({"f:automountServiceAccountToken": {}}))]));
+    world.put(&owned(account.clone(), &[manager("kubectl-edit", 1, &json!({"f:automountServiceAccountToken": {}}))]));
     assert_eq!(world.git["default"], account);
 }
 
@@ -178,7 +180,7 @@ fn f57_the_first_change_after_a_document_has_moved_in_is_written() {
     let version = |a: &str| {
         owned(
             map("m", &json!({"a": a, "b": "1"})),
-            &[applied.clone(), manager("kubectl", 1, &json!({"f:data": {"f:a": {}}}))],
+            &[applied.clone(), manager("kubectl-edit", 1, &json!({"f:data": {"f:a": {}}}))],
         )
     };
     let mut world = World::new(&[]);
@@ -318,11 +320,11 @@ fn f62_the_variables_of_a_key_and_of_its_value_are_hidden_like_others() {
 fn f62_variables_are_escaped_only_where_they_are_replaced() {
     for (region, writer, is_stated, is_escaped) in [
         ("north", FLUX, false, true),
-        ("north", "kubectl", false, false),
-        ("${REGION}", "kubectl", false, false),
-        ("${REGION}", "kubectl", true, true),
+        ("north", "kubectl-edit", false, false),
+        ("${REGION}", "kubectl-edit", false, false),
+        ("${REGION}", "kubectl-edit", true, true),
     ] {
-        let managers = [(writer, "f:region"), ("kubectl", "f:script")];
+        let managers = [(writer, "f:region"), ("kubectl-edit", "f:script")];
         let managers = managers.map(|(name, key)| manager(name, 1, &json!({"f:data": {key: {}}})));
         let mut world = World::new(&[map("m", &json!({"region": "${REGION}"}))]);
         world.options.is_substituted = is_stated;
