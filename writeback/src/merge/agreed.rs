@@ -172,10 +172,13 @@ impl Agreed {
 
     /// Whether an object shows that the variables of the folder are replaced.
     pub(super) fn is_substituted(&self) -> bool {
+        self.all_hidden().any(|hidden| hidden.is_substituted)
+    }
+
+    /// What each object has hidden.
+    pub(super) fn all_hidden(&self) -> impl Iterator<Item = &Hidden> {
         let first = LiveId { group: HIDDEN.into(), resource: "".into(), namespace: None, name: "".into() };
-        self.records
-            .range(first..)
-            .any(|(_, record)| record.hidden.as_ref().is_some_and(|hidden| hidden.is_substituted))
+        self.records.range(first..).filter_map(|(_, record)| record.hidden.as_deref())
     }
 
     /// Whether a document without an object has become old enough for `prune: Always` between these times.

@@ -5,6 +5,8 @@ use std::{collections::BTreeMap, fmt};
 use nsclass_manifests::identity::LiveId;
 use nsclass_shared::text::{few, first_few};
 
+use super::hidden::SUBSTITUTE_KEY;
+
 /// How many objects all sentences together name. Each sentence names at least one.
 const MAX_NAMED: usize = 20;
 
@@ -18,6 +20,8 @@ pub(crate) enum Conflict {
     Hidden(Vec<String>),
     /// As `Hidden`, where the document never had a variable or encrypted text.
     Replaced(Vec<String>),
+    /// These fields have a new `${NAME}`, and it is not known whether Flux would replace it.
+    NewVariables(Vec<String>),
     /// A rollback cannot be written whole because of these fields.
     RolledBack(Vec<String>),
     /// An apply has given these fields earlier values of the document.
@@ -31,6 +35,16 @@ pub(crate) enum Conflict {
 }
 
 impl Conflict {
+    /// The paths of a change that is withheld although Git has not changed, and the reason.
+    pub(super) fn withheld(&self) -> Option<(&[String], &'static str)> {
+        match self {
+            Self::Hidden(paths) | Self::Replaced(paths) => Some((paths, "that place is hidden")),
+            Self::NewVariables(paths) => Some((paths, "it has a new ${…}, which Flux may replace")),
+            Self::RolledBack(paths) | Self::Reverted(paths) => Some((paths, "it brought back an older value")),
+            _ => None,
+        }
+    }
+
     /// Whether the live object is gone or terminating.
     pub(super) fn is_deletion(&self) -> bool {
         matches!(self, Self::ObjectDeleted | Self::NamespaceDeleted | Self::ManyDeleted)
@@ -75,6 +89,11 @@ impl fmt::Display for Conflict {
             Self::FieldsNearReplaced(paths) => write!(
                 f,
                 "Git and the live object disagree on {}. A value of this object differed from the folder when it was applied. Admission may replace it, as for a mirror or a digest, or it was applied and then reverted in Git. Only spec.replicas is written until the folder is applied again. To keep the live change, first {BY_HAND}",
+                few(paths)
+            ),
+            Self::NewVariables(paths) => write!(
+                f,
+                "{} has a new ${{…}}, which Flux may replace, so no change of this object but spec.replicas is written; set spec.substituted of the GitTarget if its Kustomization has postBuild, or else annotate the object with {SUBSTITUTE_KEY}=disabled",
                 few(paths)
             ),
             Self::RolledBack(paths) => write!(

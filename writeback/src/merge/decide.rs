@@ -20,6 +20,7 @@ use super::{
     conflict::Conflict,
     deletions,
     documents::{Documents, document_hash, includers, is_secret, is_unlisted},
+    hidden::{Hidden, SUBSTITUTE_KEY, values::HiddenValues},
     key::{Key, UNKNOWN},
     object::{LiveVersion, Outcome, compare, is_edited_since},
     options::Inputs,
@@ -67,8 +68,10 @@ pub(crate) struct Decided {
 /// Decides what to write of a batch. The other changes of the objects in `only_replicas` stay open.
 pub(crate) fn decide(inputs: &Inputs<'_>, agreed: Agreed, work: &Work, only_replicas: &HashSet<LiveId>) -> Decided {
     let is_substituted = inputs.options.is_substituted || agreed.is_substituted();
+    let hidden_values = HiddenValues::new(inputs.folder, agreed.all_hidden().flat_map(Hidden::values).collect());
+    let documents = Documents::new(inputs.folder);
     let out = Decided { before: agreed.clone(), after: agreed, ..Decided::default() };
-    let mut decider = Decider { inputs, documents: Documents::new(inputs.folder), is_substituted, only_replicas, out };
+    let mut decider = Decider { inputs, documents, is_substituted, hidden_values, only_replicas, out };
     match work {
         Work::Changes(steps) => decider.changes(steps),
         Work::Resync(list) => decider.list(list),
@@ -128,6 +131,7 @@ struct Decider<'a> {
     documents: Documents<'a>,
     /// Whether the target says, or an object has shown, that the variables of the folder are replaced.
     is_substituted: bool,
+    hidden_values: HiddenValues<'a>,
     only_replicas: &'a HashSet<LiveId>,
     out: Decided,
 }
@@ -178,9 +182,14 @@ impl Decider<'_> {
     fn merge_all<'i>(&mut self, changes: impl Iterator<Item = (&'i LiveId, What)>, source: Source) {
         let folder = self.inputs.folder;
         let mut changes: Vec<_> = changes.collect();
-        // By file, so that each is parsed once. The changes of an object keep their order. New objects come last,
-        // when the others have shown whether the folder is substituted.
-        changes.sort_by_cached_key(|(id, _)| (folder.find(id).map(|placed| &placed.file.path).ok_or(()), *id));
+        // Objects with hidden places come first and new objects last, because the earlier ones show which values are
+        // hidden, and whether the folder is substituted. Then by file, so that few are parsed twice. The changes of an
+        // object keep their order.
+        changes.sort_by_cached_key(|(id, _)| {
+            let path = folder.find(id).map(|placed| &placed.file.path);
+            let hides = self.out.after.hidden(id).is_some_and(Hidden::hides);
+            (path.is_none(), !hides, path, *id)
+        });
         for changes in changes.chunk_by(|one, next| one.0 == next.0) {
             self.merge_object(changes[0].0, changes, source);
         }
@@ -346,7 +355,7 @@ impl Decider<'_> {
             object,
             later,
             is_listed,
-            escapes: !is_literal && self.escapes(id, object),
+            escapes: !is_literal && self.is_substituted && can_be_substituted(id, object),
             is_literal,
             is_healed,
             had_document: self.out.after.removed.contains(id),
@@ -360,6 +369,8 @@ impl Decider<'_> {
             self.out.after.learn(id, |hidden| hidden.observe_applier(key, [document, object], &found, is_applied));
             self.is_substituted |= found.is_substituted;
         }
+
+        self.hidden_values.extend(self.out.after.hidden(id).into_iter().flat_map(Hidden::values));
 
         // Its document must get the field by which the object has deleted itself.
         let is_gone = present.is_deleted(id) && !deletions::deletes_itself(key, Some(object), None);
@@ -402,14 +413,9 @@ impl Decider<'_> {
 
         // The applier's reset ends this conflict before anybody sees it.
         if version.is_healed
-            && let Some(Conflict::Hidden(paths) | Conflict::Replaced(paths)) = &outcome.conflict
+            && let Some((paths, why)) = outcome.conflict.as_ref().and_then(Conflict::withheld)
         {
-            note(&mut self.out.undone, id, paths, "that place is hidden, and an applier has undone it");
-        }
-        if version.is_healed
-            && let Some(Conflict::RolledBack(paths) | Conflict::Reverted(paths)) = &outcome.conflict
-        {
-            note(&mut self.out.undone, id, paths, "it brought back an older value, and an applier has undone it");
+            note(&mut self.out.undone, id, paths, &format!("{why}, and an applier has undone it"));
         }
         if outcome.overwrites {
             self.out.overwritten.insert(id.clone());
@@ -500,22 +506,31 @@ impl Decider<'_> {
         warns
     }
 
-    /// Whether the tool that applies the folder would replace a `${NAME}` in this object (F62).
-    fn escapes(&self, id: &LiveId, object: &Value) -> bool {
-        let is_off = |map: &str| object["metadata"][map]["kustomize.toolkit.fluxcd.io/substitute"] == "disabled";
-        self.is_substituted && !(is_secret(id) || is_off("labels") || is_off("annotations"))
+    /// Whether Flux applies the object, and nothing has shown that it replaces the variables of the folder.
+    fn may_be_substituted(&self, LiveVersion { id, object, .. }: LiveVersion<'_>) -> bool {
+        !self.is_substituted && can_be_substituted(id, object) && Origin::attached(object).is_from_flux()
     }
 
-    /// Withholds a write that would show what the document has hidden (F62). No setting changes that.
+    /// Withholds a write that would show what the target has hidden, or add a variable by accident (F62).
     fn hide(&self, version: LiveVersion<'_>, document: Option<&Value>, before: Option<&Record>, outcome: &mut Outcome) {
         let id = version.id;
         let key = self.inputs.key;
-        let Some(hidden) = self.out.after.hidden(id).filter(|hidden| hidden.hides()) else { return };
+        let nothing_hidden = Hidden::default();
+        let hidden = self.out.after.hidden(id).unwrap_or(&nothing_hidden);
+        let revealed = |new: &Value| hidden.revealed(key, &self.hidden_values, document, new);
 
         // The folder engine refuses to edit a document that somebody else has encrypted, and says why.
         let is_refused = !is_secret(id) && document.is_some_and(|document| document["sops"].is_object());
         let new_document = if is_refused { None } else { outcome.write.as_ref() };
-        let revealed_paths = new_document.map(|new| hidden.revealed(key, document, new)).unwrap_or_default();
+        let can_reveal = hidden.hides() || !self.hidden_values.is_empty();
+        let revealed_paths = if can_reveal { new_document.map(revealed).unwrap_or_default() } else { Vec::new() };
+        let new_variables = match new_document {
+            Some(new) if self.may_be_substituted(version) => hidden.new_variables(key, document, new),
+            _ => Vec::new(),
+        };
+        if !hidden.hides() && revealed_paths.is_empty() && new_variables.is_empty() {
+            return;
+        }
 
         // A key or a name that only the live object has can be the value of a variable.
         let document_text = LazyCell::new(|| document.map(Value::to_string).unwrap_or_default());
@@ -532,7 +547,7 @@ impl Decider<'_> {
         let write_only_replicas = || {
             let scaled = compare(self.inputs, LiveVersion { only_replicas: true, ..version }, document, before);
             let is_safe = scaled.write.as_ref().zip(document).is_some_and(|(new, old)| {
-                new["spec"]["replicas"] != old["spec"]["replicas"] && hidden.revealed(key, document, new).is_empty()
+                new["spec"]["replicas"] != old["spec"]["replicas"] && revealed(new).is_empty()
             });
             if is_safe { scaled } else { write_nothing() }
         };
@@ -541,6 +556,8 @@ impl Decider<'_> {
             *outcome = Outcome { conflict: Some(Conflict::Replaced(revealed_paths)), ..write_only_replicas() };
         } else if !revealed_paths.is_empty() {
             *outcome = Outcome { conflict: Some(Conflict::Hidden(revealed_paths)), ..write_nothing() };
+        } else if !new_variables.is_empty() {
+            *outcome = Outcome { conflict: Some(Conflict::NewVariables(new_variables)), ..write_only_replicas() };
         } else if let Some(Conflict::Fields(paths)) = &outcome.conflict {
             let kind = if hidden.has_unseen() { Conflict::FieldsNearReplaced } else { Conflict::FieldsNearHidden };
             let conflict = Some(kind(paths.iter().map(safe_path).collect()));
@@ -657,6 +674,12 @@ impl Decider<'_> {
             self.out.differs = true;
         }
     }
+}
+
+/// Whether Flux would replace a `${NAME}` in this object, if it does so in the folder (F62).
+fn can_be_substituted(id: &LiveId, object: &Value) -> bool {
+    let is_off = |map: &str| object["metadata"][map][SUBSTITUTE_KEY] == "disabled";
+    !(is_secret(id) || is_off("labels") || is_off("annotations"))
 }
 
 fn terminating_uid(what: &What) -> Option<String> {

@@ -2,12 +2,15 @@
 //! document does not explain (folders.md F62, F63).
 //!
 //! For example, a document has `password: ${DB_PASSWORD}`, and the live object has the real password. That value must
-//! not reach Git, even after a commit has removed the line, or a person has copied the value to another field.
+//! not reach Git, even after a commit has removed the line, or a person has copied the value to another field. In
+//! another object, [`values`] finds it.
 //!
 //! - A **hidden text** has a variable or is encrypted.
 //! - A **place** is the hash of the keys on the way to a value, with the names of list items. Items without a name
 //!   share one place.
 //! - A value is **unseen** if the applier, such as Flux, has set it although the document does not have it.
+
+pub(super) mod values;
 
 use std::{
     cell::LazyCell,
@@ -24,6 +27,10 @@ use super::{
     shape::PathStep,
     unseen::{OfApplier, Unseen, texts},
 };
+use values::HiddenValues;
+
+/// The label or annotation with which Flux replaces no variables in an object, if its value is `disabled`.
+pub(super) const SUBSTITUTE_KEY: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
 /// How many live values are remembered for one object.
 const MAX_VALUES: usize = 128;
@@ -31,8 +38,6 @@ const MAX_VALUES: usize = 128;
 const MAX_WORDS: usize = 6;
 /// Shorter values, such as `true` or `8080`, come back by chance.
 const SHORTEST_VALUE: usize = 6;
-/// In a longer text, a remembered value is only found if it is a whole word.
-const LONGEST_SEARCHED: usize = 16 << 10;
 /// How many ways to spell one place are followed.
 const MAX_SPELLINGS: usize = 8;
 
@@ -103,8 +108,7 @@ pub(super) fn variable_texts(value: Option<&Value>) -> Vec<String> {
 fn remember<'v>(remembered: &mut Vec<(usize, u64)>, key: &Key, values: &'v [String]) {
     // Words count too: after an edit of the host in a URL, the password in that URL must still be found.
     let words = |value: &'v String| {
-        let mut words: Vec<&str> =
-            value.split(|letter: char| letter.is_whitespace() || ":@/?&=;,\"'".contains(letter)).collect();
+        let mut words: Vec<&str> = values::words(value).collect();
         words.sort_by_key(|word| Reverse(word.len()));
         words.into_iter().take(MAX_WORDS).chain([value.as_str()])
     };
@@ -309,42 +313,51 @@ impl Hidden {
         !(self.places.is_empty() && self.values.is_empty() && self.unseen.is_empty())
     }
 
-    /// The hashes of the remembered values that a text contains.
-    fn found_in(&self, key: &Key, text: &str) -> BTreeSet<u64> {
-        let values: BTreeSet<&(usize, u64)> =
-            self.values.iter().chain(self.unseen.values().flat_map(|unseen| &unseen.values)).collect();
-        let lengths: BTreeSet<usize> = values.iter().map(|(length, _)| *length).collect();
-        let parts: Vec<&str> = if text.len() <= LONGEST_SEARCHED {
-            lengths.iter().flat_map(|length| (0..text.len()).filter_map(move |at| text.get(at..at + length))).collect()
-        } else {
-            let words = text.split(|letter: char| letter.is_whitespace() || "\"'=,;".contains(letter));
-            words.chain([text]).filter(|word| lengths.contains(&word.len())).collect()
+    /// Length and hash of each remembered value.
+    pub(super) fn values(&self) -> impl Iterator<Item = (usize, u64)> {
+        self.values.iter().chain(self.unseen.values().flat_map(|unseen| &unseen.values)).copied()
+    }
+
+    /// The paths at which a new document has a `${NAME}` that the old one lacks. None if an applier has shown that it
+    /// leaves such texts as they are.
+    pub(super) fn new_variables(&self, key: &Key, old: Option<&Value>, new: &Value) -> Vec<String> {
+        if !self.literals.is_empty() {
+            return Vec::new();
+        }
+
+        let old_texts = texts(old);
+        let old_texts: Vec<&str> = old_texts.iter().map(String::as_str).collect();
+        let is_new = |text: &str| {
+            text.contains("${") && !old_texts.contains(&text) && substitution::escape(text, &old_texts) != text
         };
-        let hashes = parts.into_iter().map(|part| (part.len(), key.text(0, part)));
-        hashes.filter(|found| values.contains(found)).map(|(_, hash)| hash).collect()
+        let leaves = self.leaves(key, new).into_iter().filter(|leaf| leaf.value.as_str().is_some_and(is_new));
+        let mut paths: Vec<_> = leaves.map(|leaf| leaf.path).collect();
+        paths.dedup();
+        paths
     }
 
     /// The paths at which a new document would show what was hidden. The folder engine guards the variables that the
     /// old one still has (F42).
-    pub(super) fn revealed(&self, key: &Key, old: Option<&Value>, new: &Value) -> Vec<String> {
+    pub(super) fn revealed(
+        &self,
+        key: &Key,
+        target: &HiddenValues<'_>,
+        old: Option<&Value>,
+        new: &Value,
+    ) -> Vec<String> {
         let old = old.map(|old| self.leaves(key, old)).unwrap_or_default();
-        // What the document states in clear is no secret.
-        let stated = LazyCell::new(|| old.iter().flat_map(|own| self.found_in(key, &text_of(own.value))).collect());
+        let own_values = self.values().collect();
 
         let reveals = |leaf: &Leaf<'_>| {
             let place = leaf.within.unwrap_or(leaf.place);
             let old_values = || old.iter().filter(|own| own.within.unwrap_or(own.place) == place).map(|own| own.value);
             let has_lost_hidden_text =
                 |counts: &(usize, usize)| old_values().filter(|own| is_hidden(own)).count() < counts.0;
-            let has_hidden_value = || {
-                let found = self.found_in(key, &text_of(leaf.value));
-                !found.is_empty() && !found.is_subset(&stated)
-            };
             !old_values().any(|own| means_the_same(Some(own), Some(leaf.value)))
                 && (self.places.get(&place).is_some_and(has_lost_hidden_text)
                     || leaf.is_unseen
                     || old_values().any(|own| !substituted_keys(own, leaf.value).is_empty())
-                    || has_hidden_value())
+                    || target.is_in(key, &own_values, &text_of(leaf.value)))
         };
 
         let mut paths: Vec<_> = self.leaves(key, new).into_iter().filter(reveals).map(|leaf| leaf.path).collect();

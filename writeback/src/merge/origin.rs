@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use nsclass_manifests::{
-    appliers::{HELM, TOOLS, Tool},
+    appliers::{FLUX, HELM, TOOLS, Tool},
     live,
 };
 use nsclass_shared::{
@@ -31,6 +31,8 @@ pub(crate) struct Origin {
     pub(crate) is_derived: bool,
     /// Whether it has the marks of Flux or Argo CD. Unlike the managers, they outlast a restore.
     pub(super) is_tracked: bool,
+    /// Whether it has the mark of a Kustomization of Flux.
+    is_marked_by_flux: bool,
     /// Whether it asks that its document be removed when it is deleted.
     pub(super) asks_to_prune: bool,
     pub(super) managers: Vec<Manager>,
@@ -80,6 +82,7 @@ impl Origin {
             is_default_account: object["kind"] == "ServiceAccount" && metadata["name"] == "default",
             is_derived,
             is_tracked: TOOLS.iter().any(|tool| tool.is_gitops && tool.has_made(metadata)),
+            is_marked_by_flux: FLUX.has_marked(metadata),
             asks_to_prune: metadata["annotations"][PRUNE_ANNOTATION] == "true",
             managers: managers.filter_map(|entry| Manager::deserialize(entry).ok()).collect(),
         }
@@ -96,6 +99,11 @@ impl Origin {
     pub(super) fn is_from_gitops(&self) -> bool {
         let mut tools = self.managers.iter().filter_map(|manager| Tool::of_manager(&manager.name));
         self.is_tracked || tools.any(|tool| tool.is_gitops)
+    }
+
+    /// Whether a Kustomization of Flux applies the object. It can replace variables.
+    pub(super) fn is_from_flux(&self) -> bool {
+        self.is_marked_by_flux || self.managers.iter().any(|manager| FLUX.managers.contains(&&*manager.name))
     }
 
     /// Whether nothing shows who writes it. Kubernetes records no updates of an object without `managedFields`. A person

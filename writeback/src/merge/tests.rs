@@ -8,6 +8,7 @@ mod cluster;
 mod deletions;
 mod fields;
 mod going_back;
+mod hidden_values;
 mod histories;
 mod not_written;
 mod people;
