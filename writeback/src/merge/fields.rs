@@ -67,8 +67,8 @@ pub(super) struct MergeFindings {
     pub(super) differs: bool,
     /// Whether a person changed a field in which the sides are equal.
     pub(super) is_edited: bool,
-    /// Whether a controller changed such a field.
-    pub(super) is_controlled: bool,
+    /// Whether a controller or an applier changed such a field.
+    pub(super) is_changed_by_tool: bool,
     pub(super) of_applier: OfApplier,
     pub(super) going_back: GoingBack,
     /// The hashes of the values that the document no longer has.
@@ -147,7 +147,8 @@ impl Merge<'_> {
         if is_same && (is_verbatim || !self.is_literal) {
             let is_edited = self.is_edited(before, now, sides);
             self.found.is_edited |= is_edited;
-            self.found.is_controlled |= self.changed_by(before, now, sides) == Some(Writer::Controller);
+            self.found.is_changed_by_tool |=
+                matches!(self.changed_by(before, now, sides), Some(Writer::Controller | Writer::Applier));
             let is_variable = is_edited && before.live != UNKNOWN && sides.git.is_some_and(Value::is_string);
             if is_variable && sides.git != sides.wanted {
                 self.found.variables.push(display(&self.path));
@@ -324,7 +325,9 @@ impl Merge<'_> {
                 let would_restore =
                     now.git == ABSENT && (is_conflict || !before.is_equal) && self.writers.has_applied(&self.path);
                 let is_removed_by_commit = live.is_none() && self.before.withdrawn.contains(&now.path);
-                if !would_restore && !is_removed_by_commit && (!is_conflict || self.keeps_live) {
+                // `keeps_live` lets a person's change win, and not one that can be an applier's.
+                let wins = !is_conflict || (self.keeps_live && writer == Writer::Person);
+                if !would_restore && !is_removed_by_commit && wins {
                     self.found.is_changed = true;
                     self.found.overwrites |= is_conflict;
                     return true;

@@ -1,4 +1,4 @@
-//! Finds the changes by which a person brings back an older state, without having chosen its values (folders.md F64).
+//! Finds the changes by which a person brings back an older state, without having chosen its values (folders.md F81).
 //!
 //! - `kubectl rollout undo` restores a pod template that can be older than the target. It can have a password that a
 //!   variable, a plugin or a person once put there, and that Git never had.

@@ -54,10 +54,14 @@ impl Managers {
     /// The role of a manager of the object with this origin.
     pub(super) fn role(&self, manager: &Manager, origin: &Origin) -> Role {
         let name = manager.name.as_str();
+        // A class sets single fields of a host, and applies other objects whole.
         if CONTROLLERS.contains(&name) || (name == FIELD_MANAGER && origin.is_host) {
             return Role::Controller;
         }
-        if Tool::of_manager(name).is_some() || name == UNRECORDED || self.ignored.contains(&manager.name) {
+        if Tool::of_manager(name).is_some()
+            || [FIELD_MANAGER, UNRECORDED].contains(&name)
+            || self.ignored.contains(&manager.name)
+        {
             return Role::Applier;
         }
 

@@ -168,8 +168,13 @@ pub(super) fn is_edited_since(inputs: &Inputs<'_>, version: LiveVersion<'_>, bef
     let comparison =
         Comparison { inputs, version, live, present: live, before, writers, uid, is_secret: is_secret(id) };
     let (.., found) = comparison.merge(live, live);
+    shows_edit(&found, writers)
+}
+
+/// Whether a person has made the change that a merge of an object with itself has found.
+fn shows_edit(found: &MergeFindings, writers: &Writers<'_>) -> bool {
     // A removal has no manager.
-    found.is_edited || (writers.remover == Writer::Person && !found.is_controlled)
+    found.is_edited || (writers.remover == Writer::Person && !found.is_changed_by_tool)
 }
 
 /// The content of a live object, with the ignored fields as the document has them.
@@ -316,7 +321,7 @@ impl Comparison<'_> {
 
         let git_changed = !is_stamped_with_this_version && hash != self.before.document;
         let live_changed = !is_stamped_with_this_version && record.root().live != self.before.root().live;
-        let is_edited = live_changed && (found.is_edited || self.writers.remover == Writer::Person);
+        let is_edited = live_changed && shows_edit(&found, self.writers);
         let has_other_recipients = mark.is_some_and(|mark| !mark.ends_with(self.inputs.recipients));
 
         if is_edited && self.inputs.key.value(ROOT, Some(self.present)) == self.before.root().live {

@@ -14,4 +14,5 @@ mod not_written;
 mod people;
 mod requests;
 mod rules;
+mod tools;
 mod world;

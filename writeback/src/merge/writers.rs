@@ -240,7 +240,8 @@ impl<'a> Writers<'a> {
         }
     }
 
-    /// The value without the fields in it that nobody owns, or only a class.
+    /// The value without the fields in it that nobody owns, or only a class, and without the labels and annotations of
+    /// tools.
     pub(super) fn owned(&self, path: &mut Vec<PathStep>, value: &Value, live: Option<&Value>) -> Value {
         let shape = if self.is_complete { Shape::of(&[Some(value), live]) } else { None };
         let Some(shape) = shape else {
@@ -253,8 +254,10 @@ impl<'a> Writers<'a> {
         for name in &children.names {
             let Some(child) = children.get(name) else { continue };
             path.push(live.step(shape, name));
-            let is_owned =
-                live.get(name).is_none() || (self.of(path, Some(child)) != Writer::Nobody && !self.is_of_class(path));
+            let is_key_of_tool =
+                matches!(&path[..], [PathStep::Key(first), _, _] if first == "metadata") && !self.has_edited(path);
+            let is_owned = live.get(name).is_none()
+                || (self.of(path, Some(child)) != Writer::Nobody && !self.is_of_class(path) && !is_key_of_tool);
             if is_owned {
                 let owned_part = self.owned(path, child, live.get(name));
                 // A list of only injected elements is not an empty list that a person has set.

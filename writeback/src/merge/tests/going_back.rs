@@ -35,7 +35,7 @@ fn write(world: &mut World, live: &mut Workload, client: Client, state: &Fields)
 }
 
 #[test]
-fn f64_a_rollback_with_only_images_removals_and_stated_values_is_written() {
+fn f81_a_rollback_with_only_images_removals_and_stated_values_is_written() {
     for (name, commits, revision) in [
         ("an image from before the target", &["image=2 A=1"][..], "image=1 A=1"),
         ("a removal", &["image=2 A=1 B=1"], "image=1 A=1"),
@@ -52,7 +52,7 @@ fn f64_a_rollback_with_only_images_removals_and_stated_values_is_written() {
 }
 
 #[test]
-fn f64_nothing_of_a_rollback_is_written_if_the_document_never_had_one_of_its_values() {
+fn f81_nothing_of_a_rollback_is_written_if_the_document_never_had_one_of_its_values() {
     let current = "image=2 A=1 B=1 args=new";
     for conflicts in BOTH_SETTINGS {
         for revision in ["image=1 A=canary args=new", "image=1 A=1 PW=canary args=new", "image=1 A=1 args=canary"] {
@@ -71,7 +71,7 @@ fn f64_nothing_of_a_rollback_is_written_if_the_document_never_had_one_of_its_val
 }
 
 #[test]
-fn f64_a_value_that_was_live_at_first_sight_does_not_count_as_stated() {
+fn f81_a_value_that_was_live_at_first_sight_does_not_count_as_stated() {
     let mut world = World::new(&[document("image=2 A=public")]);
     let mut live = Workload::default();
     write(&mut world, &mut live, FLUX, &fields("image=1 A=canary"));
@@ -83,7 +83,7 @@ fn f64_a_value_that_was_live_at_first_sight_does_not_count_as_stated() {
 }
 
 #[test]
-fn f64_a_later_edit_of_a_rolled_back_list_does_not_commit_its_old_value() {
+fn f81_a_later_edit_of_a_rolled_back_list_does_not_commit_its_old_value() {
     let (mut world, mut live) = released(&["image=2 args=new"], Conflicts::KeepLive);
     write(&mut world, &mut live, ROLLBACK, &fields("image=2 args=canary"));
     world.restart();
@@ -94,7 +94,7 @@ fn f64_a_later_edit_of_a_rolled_back_list_does_not_commit_its_old_value() {
 }
 
 #[test]
-fn f64_a_rollback_that_meets_a_commit_is_written_whole_or_not_at_all() {
+fn f81_a_rollback_that_meets_a_commit_is_written_whole_or_not_at_all() {
     for (conflicts, expected) in [(Conflicts::KeepGit, "image=3 A=2"), (Conflicts::KeepLive, "image=1 A=1")] {
         let (mut world, mut live) = released(&["image=1 A=1", "image=2 A=2"], conflicts);
         world.git.insert("web".into(), document("image=3 A=2"));
@@ -106,7 +106,7 @@ fn f64_a_rollback_that_meets_a_commit_is_written_whole_or_not_at_all() {
 }
 
 #[test]
-fn f64_a_scaling_does_not_wait_for_a_rollback() {
+fn f81_a_scaling_does_not_wait_for_a_rollback() {
     let (mut world, mut live) = released(&["image=2 A=1 B=1 replicas=2"], Conflicts::KeepGit);
     write(&mut world, &mut live, ROLLBACK, &fields("image=1 A=canary replicas=2"));
 
@@ -117,7 +117,7 @@ fn f64_a_scaling_does_not_wait_for_a_rollback() {
 }
 
 #[test]
-fn f64_an_apply_from_an_old_checkout_is_a_conflict_until_the_checkout_is_new() {
+fn f81_an_apply_from_an_old_checkout_is_a_conflict_until_the_checkout_is_new() {
     let client_side = Client::update("kubectl-client-side-apply");
     let server_side = Client { name: "kubectl", operation: "Apply" };
     for client in [client_side, server_side] {
@@ -136,7 +136,7 @@ fn f64_an_apply_from_an_old_checkout_is_a_conflict_until_the_checkout_is_new() {
 }
 
 #[test]
-fn f64_an_earlier_value_is_written_after_an_edit_or_with_keep_live() {
+fn f81_an_earlier_value_is_written_after_an_edit_or_with_keep_live() {
     let apply = Client::update("kubectl-client-side-apply");
     for (client, conflicts) in [(EDIT, Conflicts::KeepGit), (apply, Conflicts::KeepLive)] {
         let (mut world, mut live) = released(&["image=1 A=1", "image=1 A=2"], conflicts);

@@ -10,7 +10,7 @@ use fastrand::Rng;
 use nsclass_shared::api::Conflicts;
 use serde_json::{Map, Value, json};
 
-use super::world::{FLUX, Objects, WINDOW, World, id, list, manager, map};
+use super::world::{FLUX, Objects, WINDOW, World, id, list, manager, map, with_request_to_prune};
 use crate::change::{
     What,
     batch::{Step, Work},
@@ -30,6 +30,9 @@ struct Live {
     applied: Option<i64>,
     /// When admission added a value.
     injected: Option<i64>,
+    /// When a person last set a value.
+    edited: i64,
+    asks_to_prune: bool,
 }
 
 /// The documents of a commit, and whether the operator has fetched it. It cannot know one that came and went while it
@@ -55,6 +58,8 @@ struct History {
     freed: BTreeSet<Place>,
     /// Fields that a person has removed live, and that the operator may therefore remove.
     removed: BTreeSet<Place>,
+    /// The objects whose documents a person has asked to remove.
+    requested: BTreeSet<&'static str>,
     /// Live edits that the operator has yet to write or report.
     open: BTreeMap<Place, Option<Value>>,
     /// Fields that a person has added since the last push. Removing one again is no edit.
@@ -99,6 +104,7 @@ impl History {
             open,
             counts,
             added: BTreeSet::new(),
+            requested: BTreeSet::new(),
             patches,
             is_healing: false,
         }
@@ -114,12 +120,12 @@ impl History {
         };
         let applier = live.applied.map(|time| manager(FLUX, time, &fields(true)));
         object["metadata"]["managedFields"] =
-            applier.into_iter().chain([manager("kubectl-edit", 1, &fields(false))]).collect();
+            applier.into_iter().chain([manager("kubectl-edit", live.edited, &fields(false))]).collect();
         object["metadata"]["uid"] = json!(live.uid.to_string());
         if let Some(time) = live.injected {
             object["data"]["injected"] = json!(format!("admission-{time}"));
         }
-        Some(object)
+        Some(if live.asks_to_prune { with_request_to_prune(&object) } else { object })
     }
 
     fn describe(&self) -> String {
@@ -184,7 +190,12 @@ impl History {
         let live = self.live.entry(name).or_insert_with(|| Live { uid: self.clock, ..Live::default() });
         let was_absent = !live.data.contains_key(key);
         match (dice.u8(..16), self.marked.get(&(name, key))) {
-            (0, _) => self.delete(name),
+            (0, _) => {
+                live.asks_to_prune = true;
+                self.requested.insert(name);
+                self.changed(name);
+                self.delete(name);
+            }
             (1 | 2, _) => {
                 if live.data.remove(key).is_some() {
                     self.removed.insert((name, key));
@@ -198,11 +209,13 @@ impl History {
             // As `kubectl rollout undo` does, or a saved copy of the object.
             (4..=9, Some(value)) => {
                 live.data.insert(key, (value.clone(), false));
+                live.edited = self.clock;
                 self.open.remove(&(name, key));
             }
             _ => {
                 let value = json!(format!("live-{}", self.clock));
                 live.data.insert(key, (value.clone(), false));
+                live.edited = self.clock;
                 self.open.insert((name, key), Some(value));
             }
         }
@@ -283,7 +296,9 @@ impl History {
         }
         self.clock += 1;
         let edit = json!(format!("live-{}", self.clock));
-        self.live.get_mut(name).unwrap().data.insert(key, (edit.clone(), false));
+        let live = self.live.get_mut(name).unwrap();
+        live.data.insert(key, (edit.clone(), false));
+        live.edited = self.clock;
         self.changed(name);
         self.clock += 1;
         self.is_healing = true;
@@ -345,6 +360,9 @@ impl History {
         assert!(!json!(git).to_string().contains("admission"), "a value without an author is written");
         for name in NAMES.into_iter().filter(|name| self.live.contains_key(name)) {
             assert!(git.contains_key(name) || !before.contains_key(name), "{name} exists, and has lost its document");
+        }
+        for name in NAMES.into_iter().filter(|name| before.contains_key(*name) && !git.contains_key(*name)) {
+            assert!(self.requested.contains(name), "{name} has lost its document without a request");
         }
         for place in places().filter(|place| value(before, *place) != value(git, *place)) {
             self.counts[0] += 1;

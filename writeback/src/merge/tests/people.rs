@@ -19,8 +19,9 @@ fn set_by(name: &str, level: &str) -> Value {
 #[test]
 fn f37_only_kubectl_nsclass_and_the_listed_managers_are_people() {
     let people = ["kubectl", "kubectl.exe", "kubectl-edit", "nsclass", "dashboard"];
-    let known_tools = [FLUX, "helm", "Reloader", "kube-controller-manager", "kubectl-pipeline", "on-both-lists"];
-    let unknown = ["sleeper", "kubectlish", "nsclass-tests", FIELD_MANAGER];
+    let known_tools =
+        [FLUX, FIELD_MANAGER, "helm", "Reloader", "kube-controller-manager", "kubectl-pipeline", "on-both-lists"];
+    let unknown = ["sleeper", "kubectlish", "nsclass-tests"];
     for name in people.iter().chain(&known_tools).chain(&unknown) {
         for documents in [vec![settings("info")], vec![]] {
             let mut world = World::agreed_on(&documents);
@@ -148,4 +149,40 @@ fn f37_without_managed_fields_only_the_account_default_shows_no_person() {
             assert_eq!(world.not_written.len(), usize::from(!is_written), "{:?}", world.not_written);
         }
     }
+}
+
+#[test]
+fn f39_a_secret_that_a_tool_changes_twice_in_a_second_is_not_encrypted_again() {
+    for (name, is_written) in [("rotator", false), ("kube-controller-manager", false), ("kubectl-edit", true)] {
+        let secret = |password: &str| {
+            let mut secret = map("db", &json!({ "password": password }));
+            secret["kind"] = json!("Secret");
+            secret
+        };
+        let live =
+            |name, password| owned(secret(password), &[manager(name, 1, &json!({ "f:data": { "f:password": {} } }))]);
+        let mut document = secret("ENC[1]");
+        document["sops"] = json!({ "mac": "1", "nsclass": "u@1 for age1" });
+        let mut world = World::new(&[document]);
+        world.put(&live("rotator", "b25l"));
+
+        world.put(&live(name, "dHdv"));
+
+        // This world has no recipients, so a Secret that is to be written is refused.
+        assert_eq!(world.refused.len(), usize::from(is_written), "{name}: {:?}", world.refused);
+    }
+}
+
+#[test]
+fn f37_a_new_document_lacks_the_annotations_of_tools() {
+    let mut live = set_by("kubectl-create", "info");
+    live["metadata"]["annotations"] = json!({ "scanned": "today" });
+    let scanner = manager("scanner", 2, &json!({ "f:metadata": { "f:annotations": { ".": {}, "f:scanned": {} } } }));
+    live["metadata"]["managedFields"].as_array_mut().unwrap().push(scanner);
+    live["metadata"]["managedFields"][1]["operation"] = json!("Update");
+    let mut world = World::new(&[]);
+
+    world.put(&live);
+
+    assert_eq!((&world.git["settings"], &*world.conflicts()), (&settings("info"), ""));
 }

@@ -1,0 +1,312 @@
+//! The law that Git does not change without a person's write or request, in random histories of one Deployment with
+//! tools, rollbacks and deletions. Every value is used once, and names its source.
+//!
+//! The one limit is a write that only removes fields. Kubernetes records nobody for it, so no tool here makes one.
+
+use std::collections::BTreeSet;
+
+use nsclass_shared::api::Conflicts;
+use proptest::{prelude::*, sample::Index, test_runner::TestRunner};
+use serde_json::Value;
+
+use super::{
+    cluster::{Client, FLUX, Fields, ROLLBACK, Workload, deployment, fields},
+    world::{World, list, with_request_to_prune},
+};
+use crate::change::batch::Work;
+
+const NAMES: [&str; 4] = ["image", "args", "A", "B"];
+const TOOLS: [Client; 3] = [Client::update("sleeper"), Client::update("Reloader"), Client::update("pipeline")];
+const UNKNOWN_APPLIER: Client = Client { name: "deployer", operation: "Apply" };
+const PERSON: Client = Client::update("kubectl-edit");
+
+const FIRST_COMMIT: &str = "image=git-1 args=git-args A=git-a replicas=2";
+/// A revision from before the target, with passwords that Git never had.
+const OLD_REVISION: &str = "image=old args=secret-args A=git-a B=secret-b replicas=2";
+
+#[derive(Clone, Copy, Debug)]
+enum Event {
+    /// A commit sets or removes a value.
+    Commit(&'static str, bool),
+    /// An applier applies any commit so far, and creates the object if it is gone.
+    Apply(Client, Index),
+    ToolSets(Client, &'static str),
+    /// Admission adds a token to `args` during the write of a tool.
+    AdmissionAdds,
+    ScaleToOrFromZero,
+    ToolDeletes,
+    /// The operator stops, or starts and lists.
+    StopOrStart,
+    PersonSets(&'static str),
+    /// A person rolls back to any revision so far.
+    Rollback(Index),
+    PersonPrunes,
+}
+
+impl Event {
+    fn is_of_person(self) -> bool {
+        matches!(self, Self::PersonSets(_) | Self::Rollback(_) | Self::PersonPrunes)
+    }
+}
+
+fn event() -> impl Strategy<Value = Event> {
+    let name = || prop::sample::select(&NAMES[..]);
+    let applier = prop::sample::select(vec![FLUX, UNKNOWN_APPLIER]);
+    prop_oneof![
+        3 => (name(), prop::bool::weighted(0.8)).prop_map(|(name, is_set)| Event::Commit(name, is_set)),
+        5 => (applier, any::<Index>()).prop_map(|(client, commit)| Event::Apply(client, commit)),
+        2 => (prop::sample::select(&TOOLS[..]), name()).prop_map(|(client, name)| Event::ToolSets(client, name)),
+        1 => Just(Event::AdmissionAdds),
+        1 => Just(Event::ScaleToOrFromZero),
+        1 => Just(Event::ToolDeletes),
+        2 => Just(Event::StopOrStart),
+        4 => name().prop_map(Event::PersonSets),
+        3 => any::<Index>().prop_map(Event::Rollback),
+        1 => Just(Event::PersonPrunes),
+    ]
+}
+
+/// How often the premise of each law has held.
+#[derive(Debug, Default)]
+struct Premises {
+    edits_written: usize,
+    rollbacks_written: usize,
+    rollbacks_withheld: usize,
+    documents_removed: usize,
+    documents_kept: usize,
+}
+
+struct History<'p> {
+    world: World,
+    live: Option<Workload>,
+    asks_to_prune: bool,
+    is_watched: bool,
+    has_person_acted: bool,
+    /// What people have committed.
+    commits: Vec<Fields>,
+    /// Every state that was live.
+    revisions: Vec<Fields>,
+    /// The values that a person has set live, or that a rollback may write.
+    wished: BTreeSet<String>,
+    /// The values that the document has had.
+    stated: BTreeSet<String>,
+    /// The fields that a person has removed live.
+    removed: BTreeSet<String>,
+    clock: i64,
+    premises: &'p mut Premises,
+}
+
+/// The inverse of [`deployment`].
+fn fields_of(document: &Value) -> Fields {
+    let container = &document["spec"]["template"]["spec"]["containers"][0];
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let env = container["env"].as_array().into_iter().flatten();
+    let mut fields: Fields = env.map(|variable| (text(&variable["name"]), text(&variable["value"]))).collect();
+    fields.insert("replicas".into(), document["spec"]["replicas"].to_string());
+    fields.insert("image".into(), text(&container["image"]).replace("web:", ""));
+    if let Some(args) = container["args"].as_array() {
+        fields.insert("args".into(), args.iter().map(text).collect::<Vec<_>>().join(","));
+    }
+    fields
+}
+
+impl<'p> History<'p> {
+    fn new(conflicts: Conflicts, premises: &'p mut Premises) -> Self {
+        let first = fields(FIRST_COMMIT);
+        let mut world = World::new(&[deployment(&first)]);
+        world.options.conflicts = conflicts;
+        world.options.managers.ignored = vec!["pipeline".into()];
+        let mut live = Workload::default();
+        live.replace(FLUX, &first);
+        world.put(&live.object());
+
+        Self {
+            world,
+            live: Some(live),
+            asks_to_prune: false,
+            is_watched: true,
+            has_person_acted: false,
+            stated: first.values().cloned().collect(),
+            commits: vec![first],
+            revisions: vec![fields(OLD_REVISION)],
+            wished: BTreeSet::new(),
+            removed: BTreeSet::new(),
+            clock: 100,
+            premises,
+        }
+    }
+
+    fn document(&self) -> Option<Fields> {
+        self.world.git.get("web").map(fields_of)
+    }
+
+    fn play(&mut self, event: Event) {
+        self.clock += 100;
+        self.has_person_acted |= event.is_of_person();
+        self.change(event);
+        self.revisions.extend(self.live.as_ref().map(|live| live.values.clone()));
+        if !self.is_watched {
+            return;
+        }
+
+        let before = self.document();
+        self.stated.extend(before.iter().flat_map(Fields::values).cloned());
+        self.observe(matches!(event, Event::StopOrStart));
+        self.check(event, before.as_ref());
+    }
+
+    fn change(&mut self, event: Event) {
+        let clock = self.clock;
+        if let Some(live) = &mut self.live {
+            live.clock = clock;
+        }
+        match (event, &mut self.live) {
+            (Event::Commit(name, is_set), _) => self.commit(name, is_set),
+            (Event::StopOrStart, _) => {
+                self.is_watched = !self.is_watched;
+                self.world.restart();
+            }
+            (Event::Apply(client, commit), live) => {
+                let live = live.get_or_insert_with(Workload::default);
+                live.clock = clock;
+                live.replace(client, commit.get(&self.commits));
+            }
+            (_, None) => {}
+            (Event::ToolSets(client, name), Some(live)) => live.set(client, name, &format!("tool-{clock}")),
+            // If a person's edit of the list is missed too, nothing tells the two apart.
+            (Event::AdmissionAdds, Some(live)) if self.is_watched => {
+                live.set(TOOLS[0], "C", &format!("tool-{clock}"));
+                live.values.entry("args".into()).and_modify(|args| *args = format!("{args},token-{clock}"));
+            }
+            (Event::AdmissionAdds, _) => {}
+            (Event::ScaleToOrFromZero, Some(live)) => {
+                live.scale_unrecorded(if live.values["replicas"] == "0" { 3 } else { 0 });
+            }
+            (Event::ToolDeletes, _) => self.live = None,
+            (Event::PersonSets(name), Some(live)) => {
+                let mut value = format!("person-{clock}");
+                self.wished.insert(value.clone());
+                // An edit of a list keeps the other elements.
+                if name == "args" && self.is_watched && live.values.contains_key(name) {
+                    value = format!("{},{value}", live.values[name]);
+                }
+                live.set(PERSON, name, &value);
+            }
+            (Event::Rollback(revision), Some(live)) => {
+                let mut revision = revision.get(&self.revisions).clone();
+                revision.insert("replicas".into(), live.values["replicas"].clone());
+                self.removed.extend(live.values.keys().filter(|name| !revision.contains_key(*name)).cloned());
+                self.wished.insert(revision["image"].clone());
+                live.replace(ROLLBACK, &revision);
+            }
+            (Event::PersonPrunes, Some(live)) => {
+                if self.is_watched {
+                    self.world.put(&with_request_to_prune(&live.object()));
+                    self.asks_to_prune = true;
+                }
+                self.live = None;
+            }
+        }
+    }
+
+    fn commit(&mut self, name: &str, is_set: bool) {
+        let mut document = self.document().unwrap_or_else(|| fields(FIRST_COMMIT));
+        if is_set || name == "image" {
+            document.insert(name.into(), format!("git-{}", self.clock));
+        } else {
+            document.remove(name);
+        }
+        self.world.git.insert("web".into(), deployment(&document));
+        self.commits.push(document);
+    }
+
+    fn observe(&mut self, is_listed: bool) {
+        let sample = deployment(&self.commits[0]);
+        let object = self.live.as_ref().map(Workload::object);
+        match object {
+            _ if is_listed => self.world.run(&Work::Resync(list(&sample, object.as_slice()))),
+            Some(object) => self.world.put(&object),
+            None => self.world.delete(&sample),
+        }
+    }
+
+    /// Checks what the operator has made of the document `before`.
+    fn check(&mut self, event: Event, before: Option<&Fields>) {
+        let after = self.document();
+        assert!(self.has_person_acted || before == after.as_ref(), "Git has changed without a person");
+
+        let asks_to_prune = std::mem::take(&mut self.asks_to_prune);
+        self.premises.documents_kept += self.world.not_pruned.drain(..).count();
+        let (before, after) = match (before, &after) {
+            (Some(before), Some(after)) => (before, after),
+            (Some(_), None) => {
+                self.premises.documents_removed += 1;
+                return assert!(asks_to_prune, "the document is removed without a request");
+            }
+            (None, _) => return assert_eq!(after, None, "the object of a tool has got a document"),
+        };
+
+        for name in before.keys().filter(|name| !after.contains_key(*name)) {
+            assert!(self.removed.contains(name), "no person has removed {name}");
+        }
+        for (name, value) in after.iter().filter(|(name, value)| before.get(*name) != Some(value)) {
+            assert_ne!(name, "replicas", "no person has scaled the object");
+            let was_stated = |part| self.stated.iter().any(|stated| stated.split(',').any(|own| own == part));
+            let was_committed =
+                |part| self.commits.iter().any(|commit| commit.get(name).is_some_and(|own| own == part));
+            for part in value.split(',') {
+                assert!(
+                    self.wished.contains(part) || was_stated(part) || was_committed(part),
+                    "no person has set {part}"
+                );
+            }
+        }
+
+        let is_written = before != after;
+        match event {
+            Event::PersonSets(_) => self.premises.edits_written += usize::from(is_written),
+            Event::Rollback(_) if self.world.conflicts().contains("it was rolled back") => {
+                self.premises.rollbacks_withheld += 1;
+                assert!(!is_written, "half of a rollback is written");
+            }
+            Event::Rollback(_) => self.premises.rollbacks_written += usize::from(is_written),
+            _ => {}
+        }
+    }
+}
+
+/// Plays random histories, with or without the events of people.
+fn play_histories(has_people: bool) -> Premises {
+    let premises = std::cell::RefCell::new(Premises::default());
+    let settings = prop::sample::select(vec![Conflicts::KeepGit, Conflicts::KeepLive]);
+    let config =
+        ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(nsclass_needs::size(200, 3000)) };
+
+    let result =
+        TestRunner::new(config).run(&(settings, prop::collection::vec(event(), 1..24)), |(conflicts, events)| {
+            let mut premises = premises.borrow_mut();
+            let mut history = History::new(conflicts, &mut premises);
+            for event in events.into_iter().filter(|event| has_people || !event.is_of_person()) {
+                history.play(event);
+            }
+            Ok(())
+        });
+    result.unwrap();
+    premises.into_inner()
+}
+
+#[test]
+fn f37_f50_without_a_persons_write_or_request_git_does_not_change() {
+    let premises = play_histories(false);
+
+    assert!(premises.documents_kept > 0, "{premises:?}");
+}
+
+#[test]
+fn f37_f50_f81_beside_tools_git_gets_only_what_people_have_set_or_requested() {
+    let premises = play_histories(true);
+
+    let Premises { edits_written, rollbacks_written, rollbacks_withheld, documents_removed, documents_kept } = premises;
+    let counts = [edits_written, rollbacks_written, rollbacks_withheld, documents_removed, documents_kept];
+    assert!(!counts.contains(&0), "{premises:?}");
+}
