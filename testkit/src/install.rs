@@ -179,13 +179,21 @@ pub async fn apply_file(client: &Client, path: impl AsRef<Path>) -> Result<Vec<D
 /// # Errors
 /// At the first document that is not an object, whose kind is not served, or that the server refuses.
 pub async fn apply_yaml(client: &Client, manifests: &str) -> Result<Vec<DynamicObject>> {
+    apply_yaml_as(client, TEST_ADMIN, manifests).await
+}
+
+/// Like [`apply_yaml`], with another field manager.
+///
+/// # Errors
+/// As [`apply_yaml`].
+pub async fn apply_yaml_as(client: &Client, manager: &str, manifests: &str) -> Result<Vec<DynamicObject>> {
     let options = serde_saphyr::options! { legacy_octal_numbers: true };
     let documents: Vec<Value> = serde_saphyr::from_multiple_with_options(manifests, options)?;
     let mut applied = Vec::new();
     for (index, document) in documents.into_iter().enumerate().filter(|(_, document)| !document.is_null()) {
         let place = || format!("document {}", index + 1);
         let object: DynamicObject = serde_json::from_value(document.clone()).with_context(place)?;
-        let params = PatchParams::apply(TEST_ADMIN).force();
+        let params = PatchParams::apply(manager).force();
         applied.push(apply(client, &object, &params).await.with_context(place)?);
         if object.types.is_some_and(|types| types.kind == "CustomResourceDefinition") {
             until_served(client, &serde_json::from_value(document)?).await?;

@@ -78,7 +78,8 @@ impl Default for Wanted {
             sealer: None,
             signing_key: None,
             directory: None,
-            prune: Prune::OnEvent,
+            // The objects of `Live` have no annotation that asks to prune them.
+            prune: Prune::Always,
             creates_branches: false,
             branch: "main",
             path: "apps",

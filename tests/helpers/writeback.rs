@@ -14,13 +14,13 @@ use nsclass_shared::{
     api::{GitProvider, GitTarget, WatchRule},
     class::rights::own::Grant,
     config::Config,
-    names::{controller_lease, writeback_lease},
+    names::{PRUNE_ANNOTATION, controller_lease, writeback_lease},
 };
 pub(crate) use nsclass_testkit::git_server::SETTINGS;
 use nsclass_testkit::{
     ControlPlane, OPERATOR_NAMESPACE, Operator, OperatorOptions, PATIENT_LEADER, World, eventually,
     git_server::{Https, Origin, Right},
-    install::ensure_namespace,
+    install::{TEST_ADMIN, ensure_namespace},
     replica::leases,
     rights::manifests,
 };
@@ -201,9 +201,10 @@ impl Stage {
         .await
     }
 
-    /// A target with the name of its folder.
+    /// A target with the name of its folder. The clients of the tests count as people.
     pub(crate) async fn target(&self, short: &str, path: &str, more: Value) -> Result<()> {
         let mut spec = json!({ "providerRef": { "name": "origin" }, "branch": "main", "path": path });
+        spec["personManagers"] = json!(["nsclass-tests", TEST_ADMIN]);
         merge(&mut spec, &more);
         self.make::<GitTarget>(short, &path.replace('/', "-"), spec).await
     }
@@ -252,8 +253,22 @@ impl Stage {
     /// Creates or changes a live `ConfigMap`.
     pub(crate) async fn put(&self, short: &str, name: &str, level: &str) -> Result<()> {
         let map = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": name }, "data": { "level": level } });
-        let params = PatchParams::apply("kubectl").force();
+        let params = PatchParams::apply("kubectl-edit").force();
         self.maps(short).patch(name, &params, &Patch::Apply(map)).await?;
+        Ok(())
+    }
+
+    /// Asks that the document of a `ConfigMap` in `pay` be removed when the object is deleted.
+    pub(crate) async fn ask_to_prune(&self, name: &str) -> Result<()> {
+        let annotation = json!({ "metadata": { "annotations": { PRUNE_ANNOTATION: "true" } } });
+        self.maps("pay").patch(name, &PatchParams::default(), &Patch::Merge(annotation)).await?;
+        Ok(())
+    }
+
+    /// Deletes a `ConfigMap` in `pay`, and asks that its document be removed.
+    pub(crate) async fn prune(&self, name: &str) -> Result<()> {
+        self.ask_to_prune(name).await?;
+        self.maps("pay").delete(name, &DeleteParams::default()).await?;
         Ok(())
     }
 

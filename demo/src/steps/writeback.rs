@@ -13,7 +13,7 @@ use kube::{
 use nsclass_shared::api::{GitTarget, GitTargetStatus, get_condition};
 use nsclass_testkit::{
     holds_for,
-    install::{apply_yaml, ensure_namespace},
+    install::{apply_yaml, apply_yaml_as, ensure_namespace},
 };
 use serde_json::{Value, json};
 
@@ -45,7 +45,7 @@ async fn make(demo: &Demo<'_>) -> Result<Repository> {
     ensure_namespace(&demo.cluster.client(), TEAM).await?;
     let objects = repository.rendered()?;
     for object in &objects {
-        apply_yaml(&demo.cluster.client(), &object.to_string()).await?;
+        apply_yaml_as(&demo.cluster.client(), "kubectl", &object.to_string()).await?;
     }
     let maps: Api<ConfigMap> = Api::namespaced(demo.cluster.client(), TEAM);
     demo.check_now("its ConfigMap is live, in the namespace that the kustomization assigns", async || {
@@ -175,7 +175,8 @@ async fn set(demo: &Demo<'_>, one: &str) -> Result<()> {
     demo.screen
         .command(&format!("kubectl -n {TEAM} patch configmap a --type merge -p '{{\"data\":{{\"one\":\"{one}\"}}}}'"));
     let maps: Api<ConfigMap> = Api::namespaced(demo.cluster.client(), TEAM);
-    maps.patch("a", &PatchParams::default(), &Patch::Merge(json!({ "data": { "one": one } }))).await?;
+    let as_kubectl = PatchParams { field_manager: Some("kubectl-patch".into()), ..PatchParams::default() };
+    maps.patch("a", &as_kubectl, &Patch::Merge(json!({ "data": { "one": one } }))).await?;
     Ok(())
 }
 

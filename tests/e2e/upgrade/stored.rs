@@ -223,7 +223,8 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
 
 async fn set_level(cp: &ControlPlane, level: &str) -> Result<()> {
     let patch = Patch::Merge(json!({ "data": { "level": level } }));
-    Api::<ConfigMap>::namespaced(cp.admin(), "steady").patch("settings", &PatchParams::default(), &patch).await?;
+    let as_person = PatchParams { field_manager: Some("kubectl-patch".into()), ..PatchParams::default() };
+    Api::<ConfigMap>::namespaced(cp.admin(), "steady").patch("settings", &as_person, &patch).await?;
     Ok(())
 }
 

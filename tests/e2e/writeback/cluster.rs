@@ -5,6 +5,7 @@ mod admission;
 mod appliers;
 mod branches;
 mod guide;
+mod kubectl;
 mod mutation;
 mod overlay;
 mod present;

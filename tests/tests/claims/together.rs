@@ -122,7 +122,7 @@ spec: {{ url: '{url}', secretRef: {{ name: git }}, commit: {{ window: 1s }} }}
 apiVersion: nsclass.io/v1alpha1
 kind: GitTarget
 metadata: {{ name: apps, namespace: kept }}
-spec: {{ providerRef: {{ name: origin }}, branch: main, path: apps, prune: Never, allowedNamespaces: [kept--a] }}"
+spec: {{ providerRef: {{ name: origin }}, branch: main, path: apps, personManagers: [test-admin], allowedNamespaces: [kept--a] }}"
     );
     team.cp.apply_yaml(&target).await?;
     let write = async |namespace: &str, name: &str| {

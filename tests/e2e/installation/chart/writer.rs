@@ -112,7 +112,9 @@ impl Stage {
         let map = Patch::Apply(
             json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": name }, "data": { "level": level } }),
         );
-        Api::<ConfigMap>::namespaced(self.cp.admin(), "pay").patch(name, &PatchParams::apply("kubectl"), &map).await?;
+        Api::<ConfigMap>::namespaced(self.cp.admin(), "pay")
+            .patch(name, &PatchParams::apply("kubectl-edit"), &map)
+            .await?;
         Ok(())
     }
 

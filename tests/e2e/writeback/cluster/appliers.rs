@@ -74,6 +74,8 @@ async fn f50_f57_a_new_leader_writes_what_changed_live_and_keeps_what_changed_in
     stage.of::<GitProvider>("pay").patch("origin", &by("kubectl"), &at_once).await?;
     stage.ready().await?;
     let path = |name: &str| format!("apps/{}/core/configmaps/{name}.yaml", stage.name("pay"));
+    stage.put("pay", "four", "first").await?;
+    stage.ask_to_prune("four").await?;
     // So many saves that the earlier revisions are replaced.
     for round in 0..10 {
         let (name, level) = (["three", "four"][round % 2], format!("level-{round}"));
@@ -166,7 +168,7 @@ async fn f37_changes_of_appliers_and_autoscalers_are_not_written_but_those_of_pe
     let restart = json!({ "kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z" });
     edit("kubectl-rollout", json!({ "template": { "metadata": { "annotations": restart } } })).await?;
     edit("pipeline", json!({ "minReadySeconds": 9 })).await?;
-    edit("kubectl", json!({ "paused": true })).await?;
+    edit("kubectl-edit", json!({ "paused": true })).await?;
     holds_for(std::time::Duration::from_secs(3), "nothing is written", async || {
         ensure!(stage.commits()? == 3, "{:?}", stage.origin.files()?);
         Ok(())
@@ -175,7 +177,7 @@ async fn f37_changes_of_appliers_and_autoscalers_are_not_written_but_those_of_pe
     // An older revision, with another image and without a variable.
     apply(web(1, &["A"])).await?;
     let env = json!([{ "name": "A", "$patch": "delete" }]);
-    edit("kubectl", json!({ "template": { "spec": { "containers": [{ "name": "web", "env": env }] } } })).await?;
+    edit("kubectl-edit", json!({ "template": { "spec": { "containers": [{ "name": "web", "env": env }] } } })).await?;
     stage.file_says(path, &text(&web(3, &["B"]))).await?;
     stage.until("GitTarget", "pay", "web", "Ready", "True", "Pushed").await?;
 
@@ -184,7 +186,7 @@ async fn f37_changes_of_appliers_and_autoscalers_are_not_written_but_those_of_pe
     scale("kubectl", 6).await?;
     let status = stage.until("GitTarget", "pay", "web", "Ready", "False", "Conflict").await?.to_string();
     ensure!(status.contains("who has changed spec.replicas") && stage.commits()? == 4, "{status}");
-    edit("kubectl", json!({ "replicas": 7 })).await?;
+    edit("kubectl-edit", json!({ "replicas": 7 })).await?;
     stage.file_says(path, "replicas: 7").await?;
     scale("kubectl", 8).await?;
     let written = stage.file_says(path, "replicas: 8").await?;

@@ -7,7 +7,7 @@ use kube::Api;
 use nsclass_shared::api::WatchRule;
 use nsclass_testkit::{
     OPERATOR_NAMESPACE, eventually,
-    install::apply_yaml,
+    install::{apply_yaml, apply_yaml_as},
     until_rule_denies,
     webhook::{ServingFiles, Timeout, Webhook, template_at},
 };
@@ -19,7 +19,6 @@ use crate::helpers::{
 };
 
 const PAGE: &str = include_str!("../../../../docs/writeback.md");
-const BRANCHES_PAGE: &str = include_str!("../../../../docs/writeback-branches.md");
 /// What the page expects to exist. The chart has such a role for write-back.
 const GIVEN: &str = r#"
 apiVersion: rbac.authorization.k8s.io/v1
@@ -38,7 +37,9 @@ kind: ClusterRoleBinding
 metadata: { name: guide-kinds }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: guide-kinds }
 subjects: [{ kind: User, name: "CONTROLLER" }]
----
+"#;
+/// What a person has made in the namespace.
+const HAND_MADE: &str = r"
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: web, namespace: pay }
@@ -51,7 +52,7 @@ spec:
   replicas: 0
   selector: { matchLabels: { app: web } }
   template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: web, image: web }] } }
-"#;
+";
 
 #[tokio::test]
 async fn the_page_about_write_back_works_as_printed() -> Result<()> {
@@ -100,16 +101,6 @@ async fn the_page_about_write_back_works_as_printed() -> Result<()> {
     stage.file_says("apps/pay/kustomization.yaml", "configmaps/web.yaml").await.map(drop)
 }
 
-#[test]
-fn every_target_that_the_guide_prints_keeps_documents() -> Result<()> {
-    let yaml = [PAGE, BRANCHES_PAGE].map(|page| blocks(page, "yaml").join("\n---\n")).join("\n---\n");
-    let printed: Vec<Value> = serde_saphyr::from_multiple(&yaml)?;
-
-    let targets = printed.iter().filter(|object| object["kind"] == "GitTarget");
-    assert_eq!(targets.map(|target| &target["spec"]["prune"]).collect::<Vec<_>>(), ["Never"; 3]);
-    Ok(())
-}
-
 /// Creates the namespace `pay` with its objects, and registers the webhook for it.
 async fn prepare(stage: &Stage, webhook: &Webhook, files: &ServingFiles) -> Result<()> {
     let mut configuration = template_at(webhook.address(), Timeout::Generous)?;
@@ -127,5 +118,6 @@ async fn prepare(stage: &Stage, webhook: &Webhook, files: &ServingFiles) -> Resu
     });
     let controller = format!("system:serviceaccount:{OPERATOR_NAMESPACE}:{}", stage.name("controller"));
     let given = GIVEN.replace("CONTROLLER", &controller);
-    stage.cp.apply_yaml(&format!("{namespace}\n---\n{secret}\n---\n{configuration}\n---{given}")).await.map(drop)
+    stage.cp.apply_yaml(&format!("{namespace}\n---\n{secret}\n---\n{configuration}\n---{given}")).await?;
+    apply_yaml_as(&stage.cp.admin(), "kubectl", HAND_MADE).await.map(drop)
 }

@@ -1,7 +1,7 @@
 //! Ordinary edits of live objects arrive in an overlay.
 
 use anyhow::{Result, ensure};
-use kube::api::{DeleteParams, Patch, PatchParams};
+use kube::api::{Patch, PatchParams};
 use nsclass_testkit::assets::{self, KUSTOMIZE};
 use serde_json::json;
 
@@ -46,7 +46,7 @@ async fn f42_f75_f78_edits_arrive_in_an_overlay_and_substituted_values_do_not() 
     };
     set("color", "red").await?;
     stage.put("pay", "app", "debug").await?;
-    maps.delete("two", &DeleteParams::default()).await?;
+    stage.prune("two").await?;
     let patch = stage.file_says("apps/configmap-one.patch.yaml", "color").await?;
     ensure!(patch.ends_with("data:\n  color: red\n"), "{patch}");
     stage.file_says("apps/app.env", "# Logging\nlevel=debug\n").await?;

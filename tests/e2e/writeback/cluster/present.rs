@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::{
     apps::v1::ControllerRevision,
     autoscaling::v2::HorizontalPodAutoscaler,
-    core::v1::{ConfigMap, Event, Secret},
+    core::v1::{Event, Secret},
 };
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use nsclass_shared::{
@@ -60,7 +60,7 @@ async fn f61_after_an_outage_only_the_present_is_written() -> Result<()> {
     stage.ready().await?;
     stage.server.fault(Fault::Broken);
     stage.put("pay", "one", "passing").await?;
-    stage.maps("pay").delete("two", &DeleteParams::default()).await?;
+    stage.prune("two").await?;
     eventually("the changes are queued, and cannot be pushed", async || {
         let status = stage.status("GitTarget", "pay", "apps").await?;
         ensure!(
@@ -150,7 +150,7 @@ async fn f62_the_value_of_a_variable_stays_out_of_git_when_its_object_is_created
     stage.ready().await?;
     stage.put("pay", "two", "a ${B}").await?;
     stage.file_says(FILE, "a $${B}").await?;
-    stage.of::<ConfigMap>("pay").delete("one", &DeleteParams::default()).await?;
+    stage.prune("one").await?;
     eventually("its document is removed", async || {
         ensure!(!stage.origin.files()?[FILE].contains("LEVEL"));
         Ok(())

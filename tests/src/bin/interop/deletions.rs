@@ -73,7 +73,10 @@ async fn prune_one_of_two_applications(stage: &Stage) -> Result<()> {
 
 /// Creates a target for the folder, and a rule for its objects.
 async fn connect(stage: &Stage, name: &str) -> Result<()> {
-    let target = json!({ "providerRef": { "name": "origin" }, "branch": "live", "baseBranch": "main", "path": name });
+    let mut target =
+        json!({ "providerRef": { "name": "origin" }, "branch": "live", "baseBranch": "main", "path": name });
+    // Every deletion counts as requested, so that only the guards keep the documents.
+    target["prune"] = json!("Always");
     stage.apply("GitTarget", name, target).await?;
 
     let selector = json!({ "matchLabels": { "app": name } });

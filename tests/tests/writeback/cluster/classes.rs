@@ -69,13 +69,11 @@ async fn f37_f79_the_team_can_apply_its_folder_after_each_step_of_a_move_in() ->
     until_managed(&stage, true).await?;
     ensure!(!check_folder(&stage, "exception-ended").await?.contains("NetworkPolicy\n"));
 
-    // The orphan is the team's again, so it gets a document, which has no marks.
+    // The class has made the orphan, and no person has asked for its document.
     stage.leave("pay").await?;
     until_managed(&stage, false).await?;
-    stage
-        .file_says(&format!("apps/{}/networking.k8s.io/networkpolicies/deny.yaml", stage.name("pay")), "Egress")
-        .await?;
-    ensure!(!check_folder(&stage, "class-left").await?.contains(CLASS_LABEL));
+    let text = check_folder(&stage, "class-left").await?;
+    ensure!(!text.contains(CLASS_LABEL) && !text.contains("NetworkPolicy\n"), "{text}");
 
     let events = stage.of::<Event>("pay").list(&ListParams::default()).await?;
     let count = |reason: &str| events.iter().filter(|event| event.reason.as_deref() == Some(reason)).count();

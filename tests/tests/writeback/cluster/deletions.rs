@@ -1,4 +1,4 @@
-//! An object that exists keeps its document, also if its rule no longer selects it (folders.md F50).
+//! A document stays unless its object is gone, and somebody has asked to remove it (folders.md F50).
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::{core::v1::Event, rbac::v1::Role};
@@ -7,14 +7,37 @@ use nsclass_shared::api::WatchRule;
 use nsclass_testkit::{eventually, git_server::Fault};
 use serde_json::json;
 
-use crate::helpers::writeback::Stage;
+use crate::helpers::writeback::{SETTINGS, Stage};
+
+#[tokio::test]
+async fn f50_a_deletion_keeps_its_document_until_the_remedy_of_the_event_is_followed() -> Result<()> {
+    let stage = Stage::open("f50-request").await?;
+    let _operator = stage.operator().await?;
+    stage.wire().await?;
+    stage.put("pay", "three", "new").await?;
+    stage.file_says(&format!("apps/{}/core/configmaps/three.yaml", stage.name("pay")), "level: new").await?;
+
+    stage.maps("pay").delete("one", &DeleteParams::default()).await?;
+    stage.has_event("DocumentKept", "delete it in Git, or annotate the object with nsclass.io/prune=true").await?;
+    ensure!(stage.origin.files()?["apps/settings.yaml"] == SETTINGS);
+
+    stage.put("pay", "one", "info").await?;
+    stage.prune("one").await?;
+    eventually("the document is removed", async || {
+        ensure!(!stage.origin.files()?["apps/settings.yaml"].contains("name: one"));
+        Ok(())
+    })
+    .await?;
+    ensure!(!stage.origin.git(["log", "-p"])?.contains("nsclass.io/prune"));
+    Ok(())
+}
 
 #[tokio::test]
 async fn f50_an_object_with_an_unusual_name_is_found_when_it_is_back_without_its_label() -> Result<()> {
     let stage = Stage::open("f50-name").await?;
     let _operator = stage.operator().await?;
     stage.provider("pay", json!({})).await?;
-    stage.target("pay", "apps", json!({})).await?;
+    stage.target("pay", "apps", json!({ "prune": "Always" })).await?;
     let (name, labels) = ("Site Admins#1", json!({ "tier": "web" }));
     let spec = json!({
         "targetRef": { "name": "apps" }, "author": { "user": "test-admin", "groups": ["system:masters"] },
@@ -49,7 +72,7 @@ async fn f50_an_object_that_is_back_without_its_label_keeps_its_document_and_an_
     let stage = Stage::open("f50-label").await?;
     let _operator = stage.operator().await?;
     stage.provider("pay", json!({})).await?;
-    stage.target("pay", "apps", json!({})).await?;
+    stage.target("pay", "apps", json!({ "prune": "Always" })).await?;
     let spec = json!({
         "targetRef": { "name": "apps" }, "author": { "user": "test-admin", "groups": ["system:masters"] },
         "rules": [{ "apiGroups": [""], "resources": ["configmaps"], "labelSelector": { "matchLabels": { "tier": "web" } } }],

@@ -92,7 +92,10 @@ async fn f23_f50_an_unavailable_api_group_changes_and_deletes_nothing() -> Resul
         let object = json!({
             "apiVersion": format!("{group}/v1"), "kind": "Widget", "metadata": { "name": "big" }, "spec": { "level": level },
         });
-        widgets.patch("big", &PatchParams::apply("kubectl").force(), &Patch::Apply(object)).await.context("not served")
+        widgets
+            .patch("big", &PatchParams::apply("kubectl-edit").force(), &Patch::Apply(object))
+            .await
+            .context("not served")
     };
     eventually("the kind is served", async || widget("one").await).await?;
     let _operator = stage.operator().await?;
@@ -172,7 +175,7 @@ async fn f50_a_deletion_waits_while_the_watch_of_most_objects_is_broken() -> Res
     stage.until("WatchRule", "pay", "widgets", "Reconciling", "True", "WatchBroken").await?;
 
     let tip = stage.origin.tip()?;
-    stage.maps("pay").delete("one", &DeleteParams::default()).await?;
+    stage.prune("one").await?;
     holds_for(Duration::from_secs(12), "the document stays", async || {
         ensure!(stage.origin.tip()? == tip, "{:?}", stage.origin.log()?);
         Ok(())

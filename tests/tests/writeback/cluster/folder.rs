@@ -73,7 +73,7 @@ async fn f50_a_document_whose_object_was_never_seen_waits_for_an_applier() -> Re
         stage.origin.files()?["apps/settings.yaml"] == SETTINGS,
         "with OnEvent, a document was deleted without a deletion event"
     );
-    stage.maps("pay").delete("one", &DeleteParams::default()).await?;
+    stage.prune("one").await?;
     eventually("the document of the deleted object is removed", async || {
         let files = stage.origin.files()?;
         ensure!(!files["apps/settings.yaml"].contains("name: one"), "{}", files["apps/settings.yaml"]);
@@ -107,6 +107,9 @@ async fn f50_watched_deletions_of_most_objects_are_a_conflict_until_the_objects_
     })
     .await?;
     let tip = stage.origin.tip()?;
+    for name in names {
+        stage.ask_to_prune(name).await?;
+    }
 
     // Without the object that is only terminating, the others would be few.
     let maps = stage.maps("pay");
@@ -139,7 +142,7 @@ async fn f50_with_prune_never_the_log_and_an_event_say_that_a_document_stays() -
     stage.put("pay", "three", "new").await?;
     stage.file_says(&format!("apps/{}/core/configmaps/three.yaml", stage.name("pay")), "level: new").await?;
 
-    stage.maps("pay").delete("one", &DeleteParams::default()).await?;
+    stage.prune("one").await?;
     eventually("the log names the object", async || {
         ensure!(operator.log()?.lines().any(|line| line.contains("its document stays") && line.contains("/one")));
         Ok(())
@@ -156,6 +159,9 @@ async fn f50_objects_deleted_without_a_rule_are_removed_with_the_next_one() -> R
     let _operator = stage.operator().await?;
     stage.wire().await?;
     stage.ready().await?;
+    for name in ["one", "two"] {
+        stage.ask_to_prune(name).await?;
+    }
     let label = kube::api::Patch::Merge(json!({ "metadata": { "labels": { "tier": "web" } } }));
     stage.maps("pay").patch("one", &kube::api::PatchParams::default(), &label).await?;
     stage.file_says("apps/settings.yaml", "tier: web").await?;

@@ -51,12 +51,12 @@ spec: { url: "$URL", secretRef: { name: git }, commit: { window: 0s } }
 apiVersion: nsclass.io/v1alpha1
 kind: GitTarget
 metadata: { name: prod, namespace: written }
-spec: { providerRef: { name: origin }, branch: main, path: prod, overlays: Allowed, newPatches: Allowed }
+spec: { providerRef: { name: origin }, branch: main, path: prod, overlays: Allowed, newPatches: Allowed, personManagers: [test-admin] }
 ---
 apiVersion: nsclass.io/v1alpha1
 kind: GitTarget
 metadata: { name: secrets, namespace: written }
-spec: { providerRef: { name: origin }, branch: main, path: secrets }
+spec: { providerRef: { name: origin }, branch: main, path: secrets, personManagers: [test-admin] }
 ---
 apiVersion: nsclass.io/v1alpha1
 kind: WatchRule
