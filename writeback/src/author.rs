@@ -10,7 +10,7 @@ use tokio::sync::{Notify, futures::Notified};
 
 use self::evidence::{AuditEvent, AuditEvents, Authorship, Claims};
 
-pub(crate) use receive::{Receiver, serve};
+pub use receive::{Receiver, serve};
 
 /// The maximum number of claims to keep. At 1,000 writes per second these are the claims of the last 100 seconds.
 const MAX_CLAIMS: usize = 100_000;
@@ -26,7 +26,7 @@ pub struct Audit {
 impl Audit {
     /// `wait` is how long a change waits for its audit event. It should be longer than the API server's
     /// `--audit-webhook-batch-max-wait`.
-    pub(crate) fn new(wait: Duration) -> Self {
+    pub fn new(wait: Duration) -> Self {
         Self { claims: Mutex::new(Claims::new(MAX_CLAIMS)), received: Notify::new(), wait }
     }
 
@@ -37,6 +37,11 @@ impl Audit {
             events.items.iter().filter_map(AuditEvent::claim).for_each(|claim| claims.add(claim));
         }
         self.received.notify_waiters();
+    }
+
+    /// Whether there are no claims yet.
+    pub fn is_empty(&self) -> bool {
+        lock(&self.claims).is_empty()
     }
 
     pub(super) fn author(&self, uid: &str, version: &str) -> Authorship {

@@ -104,7 +104,7 @@ pub struct RefusedObject {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RepositoryReport {
     /// Whether the last attempt to read it was successful.
-    pub(crate) reachable: State,
+    pub reachable: State,
     /// The tip of the branch, or `None` if the branch does not exist yet.
     pub(crate) tip: Option<String>,
 }

@@ -40,7 +40,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Handles the requests of the audit webhook.
-pub(crate) struct Receiver {
+pub struct Receiver {
     audit: Arc<Audit>,
     token: String,
     metrics: WritebackMetrics,
@@ -112,7 +112,7 @@ impl Receiver {
 ///
 /// # Errors
 /// If the task of a connection panicked.
-pub(crate) async fn serve(
+pub async fn serve(
     listener: TcpListener,
     tls: ServerConfig,
     receiver: Arc<Receiver>,

@@ -47,7 +47,7 @@ pub(crate) type AllSealed = BTreeMap<LiveId, Sealed>;
 
 impl Sealer {
     /// Creates a sealer that runs `program` for these age recipients. Returns `None` if there are no recipients.
-    pub(crate) fn new(program: PathBuf, recipients: &[String]) -> Option<Self> {
+    pub fn new(program: PathBuf, recipients: &[String]) -> Option<Self> {
         (!recipients.is_empty()).then(|| Self { program, recipients: recipients.to_vec() })
     }
 

@@ -76,10 +76,7 @@ impl Credentials {
     ///
     /// # Errors
     /// If a key is missing or invalid.
-    pub(crate) fn read(
-        transport: Transport,
-        data: Option<&BTreeMap<String, Vec<u8>>>,
-    ) -> Result<Self, CredentialsError> {
+    pub fn read(transport: Transport, data: Option<&BTreeMap<String, Vec<u8>>>) -> Result<Self, CredentialsError> {
         let Some(data) = data else {
             return if transport == Transport::Ssh { Err(CredentialsError::NoSecret) } else { Ok(Self::default()) };
         };

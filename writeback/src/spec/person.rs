@@ -24,7 +24,7 @@ impl Person {
 
     /// Creates a person from a user name of the API server. If it is an email address, it is used as such. Otherwise
     /// the person gets an address at `users.invalid`.
-    pub(crate) fn of_user(user: &str) -> Self {
+    pub fn of_user(user: &str) -> Self {
         let is_address = user.split_once('@').is_some_and(|(left, right)| {
             !left.is_empty() && !right.is_empty() && !right.contains('@') && safe(user) == user && !user.contains(' ')
         });

@@ -26,7 +26,7 @@ pub struct RepositoryUrl {
 
 /// The protocol of a repository address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Transport {
+pub enum Transport {
     /// HTTPS.
     Https,
     /// SSH, written as a URL or as `USER@HOST:PATH`.

@@ -77,6 +77,11 @@ impl Claims {
         self.answer(&(uid.into(), None))
     }
 
+    /// Whether there are no claims.
+    pub fn is_empty(&self) -> bool {
+        self.best.is_empty()
+    }
+
     fn answer(&self, key: &ClaimKey) -> Authorship {
         match self.best.get(key) {
             None => Authorship::Unknown,
