@@ -59,7 +59,11 @@ async fn write_one(context: &Context, namespace: String) {
             Outcome::Busy { after, .. } => tokio::time::sleep(after).await,
             // The write failed. Read the stored binding, and let a reconcile start again from there.
             _ => match context.bindings.refresh(&context.client, &namespace).await {
-                Ok(()) => context.namespace_queue.add(&namespace),
+                Ok(()) => {
+                    // The objects have an edit that the stored binding lacks, and no watch reports them again.
+                    context.retry_state.check_now(&namespace);
+                    context.namespace_queue.add(&namespace);
+                }
                 Err(_) => tokio::time::sleep(PAUSE_IF_UNREACHABLE).await,
             },
         }

@@ -20,7 +20,7 @@ use crate::{
     kinds::Scope,
     names,
     reason::Reason,
-    reconcile::namespace::{Desired, Rendering, UNREACHABLE, Waiting, live::host, marks, marks::Owner},
+    reconcile::namespace::{Desired, LiveObject, Rendering, UNREACHABLE, Waiting, live::host, marks, marks::Owner},
     text::hash_of_text,
 };
 
@@ -163,6 +163,29 @@ pub(crate) fn marked(object: RenderedObject, owner: &Owner<'_>) -> Option<Desire
         settings.immutable = Immutable::Recreate;
     }
     Some(Desired { identity, version: object.gvk.version, manifest: Arc::new(manifest), hash, settings, exact })
+}
+
+impl Desired {
+    /// Whether an object of ours has another edit than this one, according to its own mark. `None` if it has no mark.
+    ///
+    /// The hash covers the UID of the namespace. A restored object has that of an earlier namespace, which is no edit.
+    pub(crate) fn is_edit_of(&self, live: &LiveObject) -> Option<bool> {
+        let mark = live.annotations.get(names::RENDERED_ANNOTATION)?;
+        if *mark == self.hash {
+            return Some(false);
+        }
+
+        let mut hashed = Value::clone(&self.manifest);
+        let annotations = hashed.pointer_mut("/metadata/annotations")?.as_object_mut()?;
+        annotations.remove(names::RENDERED_ANNOTATION);
+        let owner_uid = live.annotations.get(names::OWNER_UID_ANNOTATION)?;
+        annotations.insert(names::OWNER_UID_ANNOTATION.into(), owner_uid.as_str().into());
+        if annotations.contains_key(names::SOURCE_VERSION_ANNOTATION) {
+            // The version of the source stands for the data of a copy.
+            hashed.as_object_mut()?.retain(|field, _| field != "data" && field != "binaryData");
+        }
+        Some(*mark != short_hash(&hashed))
+    }
 }
 
 /// Moves `stringData` of a Secret into `data`, as the API server does. Otherwise managedFields would contain only

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::{
+    names::FIELD_MANAGER,
     reason::REFUSED_REPAIR,
     reconcile::namespace::{Desired, Held, LiveObject, fields, live::object::MAX_PATHS},
     text::first_few,
@@ -14,6 +15,8 @@ use crate::{
 /// same text, so that repeated changes do not cause repeated writes of the condition.
 pub(crate) fn phrase(desired: &Desired, live: &LiveObject, difference: Option<&Value>) -> String {
     let mut taken = live.taken(&desired.manifest);
+    // We patch the marks of a restored object ourselves.
+    taken.retain(|held| held.manager != FIELD_MANAGER);
     for held in difference.map(|fields| live.applying_as_text(fields)).unwrap_or_default() {
         if !taken.contains(&held) {
             taken.push(held);

@@ -116,6 +116,10 @@ impl Progress {
     /// What has failed and changed, and when to reconcile again.
     pub fn report(&self) -> Report {
         let mut report = self.report.clone();
+        if !self.is_recorded() {
+            // These objects can have an edit that the binding lacks, so the next pass must look at them again.
+            report.cleared.clear();
+        }
         let is_retried =
             report.failures.iter().any(|failure| failure.reason.is_retried() || failure.reason == Reason::Applying);
         report.requeue = match &self.intent {

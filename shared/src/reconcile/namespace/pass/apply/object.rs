@@ -4,17 +4,22 @@
 //! begins. An attempt succeeds, fails, or names the next attempt: for example a read, if a creation finds that the name
 //! is taken.
 //!
+//! The binding can be late or lost, so the object itself says what a write is. If its mark `nsclass.io/rendered` is not
+//! the wanted hash, the write is an *edit*, under every `drift`. Otherwise it is a *repair*.
+//!
 //! An *exact* object must not have fields that others added.
 
 mod recreate;
 mod role_binding;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     api::{Adoption, Drift, Immutable},
     class::{rank::Rank, render::Fallback},
-    names::{ADOPT_FOR_ANNOTATION, DRIFT_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION},
+    names::{
+        ADOPT_FOR_ANNOTATION, DRIFT_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, RENDERED_ANNOTATION,
+    },
     reason::Reason,
     reconcile::namespace::{
         Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Purpose, Refusal, Step,
@@ -23,7 +28,7 @@ use crate::{
         pass::{Pass, Stop, binding},
         record::{
             exceptions::{names_object, released},
-            object::State,
+            object::{Hashes, State},
         },
     },
 };
@@ -137,10 +142,13 @@ pub(super) async fn apply(
     let was_exception =
         !desired.is_elsewhere() && released(observed.status()).any(|entry| names_object(entry, identity));
     let recorded = pass.records.object(identity).map_or(State::New, |record| record.state.clone());
+    // The edit of a grant is always forced, so no conflict would show that the object has it already.
+    let is_only_edit_forced = desired.rank() == Rank::Grant && desired.settings.drift != Drift::Repair;
 
     let mut attempt = match (&recorded, suspect) {
         _ if pass.situation.only_reduces(identity) => Attempt::Read,
         (State::New, _) if !was_exception => Attempt::Create,
+        (State::Applied { hashes, .. }, _) if hashes.manifest != desired.hash && is_only_edit_forced => Attempt::Read,
         (State::Applied { uid, hashes }, _) if hashes.manifest != desired.hash => Attempt::Update(uid.clone()),
         (State::Applied { .. }, None) => return Ok((Ok(Applied::Unchanged), Findings::default())),
         (State::Applied { .. }, Some(suspect)) if suspect.waits && desired.settings.drift == Drift::Repair => {
@@ -203,13 +211,13 @@ impl<C: Cluster> Applier<'_, '_, C> {
             && let Applied::Written { uid, .. } = &applied
         {
             self.has_owners = false;
-            self.remove_owner_references(uid).await?;
+            self.patch(uid, json!({ "metadata": { "ownerReferences": null } })).await?;
         }
         Ok(applied)
     }
 
-    async fn remove_owner_references(&mut self, uid: &str) -> Result<(), Break> {
-        let patch = Step::patch(self.desired.reference(), uid, json!({ "metadata": { "ownerReferences": null } }));
+    async fn patch(&mut self, uid: &str, patch: Value) -> Result<(), Break> {
+        let patch = Step::patch(self.desired.reference(), uid, patch);
         match self.write(patch).await? {
             Outcome::Done | Outcome::Applied { .. } => Ok(()),
             Outcome::PreconditionFailed | Outcome::Read(None) => Err(Break::Retry(Attempt::Read)),
@@ -266,8 +274,9 @@ impl<C: Cluster> Applier<'_, '_, C> {
                 if self.pass.situation.observed.binding.is_none() {
                     self.pass.progress.report.lost = true;
                 }
-                if self.stays_as_restored(&live) {
-                    return Ok(Applied::Written { uid: live.uid, fields: String::new() });
+                // A forced apply is its own repair, and only a refusal makes a comparison necessary.
+                if !self.force && !self.is_edit(&live) {
+                    return Err(self.continue_as_repair(live).await);
                 }
             }
             Ownership::Foreign => {
@@ -282,12 +291,36 @@ impl<C: Cluster> Applier<'_, '_, C> {
         self.update(live.uid).await
     }
 
-    /// Whether the object comes from a backup and is accepted unchanged. That is the case if the class does not repair
-    /// drift, except for a grant whose access may have been withdrawn since the backup.
-    fn stays_as_restored(&self, live: &LiveObject) -> bool {
-        let is_restored = live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|uid| uid != self.namespace_uid());
-        let may_give_more = self.desired.rank() == Rank::Grant && self.pass.situation.keys.has_changed;
-        is_restored && !self.repairs() && !may_give_more
+    /// Whether a write of this object is an edit, and not a repair.
+    fn is_edit(&self, live: &LiveObject) -> bool {
+        // We have taken something out of this guardrail or grant, or admission has. Its mark does not show that.
+        let is_incomplete = self.desired.rank() != Rank::Plain && matches!(self.recorded, State::Unverified { .. });
+        let by_mark = if self.ownership(live) == Ownership::Ours { self.desired.is_edit_of(live) } else { None };
+        let by_record = || self.recorded.hashes().is_none_or(|hashes| hashes.manifest != self.desired.hash);
+        is_incomplete || by_mark.unwrap_or_else(by_record)
+    }
+
+    /// Records an object of ours that already has the wanted edit. What differs in it is drift, so a comparison follows.
+    async fn continue_as_repair(&mut self, live: LiveObject) -> Break {
+        let Desired { identity, hash, version, .. } = self.desired;
+        let is_restored = live.annotations.get(RENDERED_ANNOTATION).is_some_and(|mark| mark != hash);
+        if is_restored {
+            // The binding may only record a hash that the object has.
+            let marks = json!({ OWNER_UID_ANNOTATION: self.namespace_uid(), RENDERED_ANNOTATION: hash });
+            let patch = json!({ "metadata": { "annotations": marks } });
+            if let Err(end) = self.patch(&live.uid, patch).await {
+                return end;
+            }
+        }
+
+        let hashes = Hashes { manifest: hash.clone(), fields: live.fields.unwrap_or_default() };
+        self.recorded = State::Applied { uid: live.uid, hashes };
+        self.findings.updated_uid = None;
+        if let Some(record) = self.pass.records.object_mut(identity) {
+            record.state = self.recorded.clone();
+            record.version.clone_from(version);
+        }
+        Break::Retry(Attempt::Inspect)
     }
 
     /// Prepares to overwrite an unmanaged object of the same name. Fails if the object may not be taken over.
@@ -334,23 +367,40 @@ impl<C: Cluster> Applier<'_, '_, C> {
             {
                 self.replace(uid, self.recorded_fields()).await
             }
-            Outcome::Refused(refusal) if self.is_refused_repair(refusal.reason) => {
-                let drift = self.findings.drift.as_deref();
-                Err(fail(Reason::Drifted, drift::refused_repair(drift, &self.other_writers, &refusal.message)))
+            Outcome::Refused(refusal) if self.is_refused_repair(refusal.reason) => Err(self.drifted(&refusal.message)),
+            Outcome::Refused(refusal) if self.may_be_refused_repair(refusal.reason) => {
+                let live = self.read().await?;
+                if self.ownership(&live) == Ownership::Ours && !self.is_edit(&live) {
+                    return Err(self.continue_as_repair(live).await);
+                }
+                Err(self.after_failed_write(Outcome::Refused(refusal)).await)
             }
             other => Err(self.after_failed_write(other).await),
         }
     }
 
-    /// Whether only a replacement could repair an object in which others may have their own fields (class.md C149).
+    /// Whether this refusal of an apply can be due to drift, while it is not known that the write is an edit. A role
+    /// binding is replaced if need be, whatever the cause.
+    fn may_be_refused_repair(&self, reason: Reason) -> bool {
+        matches!(reason, Reason::ApplyConflict | Reason::ImmutableField | Reason::InvalidManifest)
+            && !self.findings.was_compared
+            && !self.is_taking_over
+            && !is_role_binding(&self.desired.identity)
+    }
+
+    /// The failure of a repair that the API server refuses with these words.
+    fn drifted(&self, refusal: &str) -> Break {
+        fail(Reason::Drifted, drift::refused_repair(self.findings.drift.as_deref(), &self.other_writers, refusal))
+    }
+
+    /// Whether only a replacement could repair the object, and that would lose what is in it (class.md C149).
     fn is_refused_repair(&self, reason: Reason) -> bool {
-        let is_shared_with_others = !self.desired.exact && !self.desired.owns_its_name();
         // The remedy for a volume claim that has grown is another one.
         let holds_data = self.desired.identity.group_kind().holds_data();
         match reason {
             _ if !self.findings.was_compared || holds_data => false,
             Reason::InvalidManifest => true,
-            Reason::ImmutableField => is_shared_with_others,
+            Reason::ImmutableField => !self.desired.owns_its_name(),
             _ => false,
         }
     }
@@ -411,6 +461,12 @@ impl<C: Cluster> Applier<'_, '_, C> {
             Outcome::PreconditionFailed => return Err(Break::Retry(Attempt::Inspect)),
             other => return Err(Break::Fail(other.into_refusal())),
         };
+        if let Some(Inspected { live, .. }) = &inspected
+            && self.is_edit(live)
+        {
+            return self.read_and_update().await;
+        }
+
         self.findings.was_compared = true;
         if let Some(inspected) = inspected {
             return self.undo_difference(inspected).await;
@@ -462,11 +518,10 @@ impl<C: Cluster> Applier<'_, '_, C> {
     /// Handles a live object that has another UID than the recorded object.
     async fn repair_replaced(&mut self, live: LiveObject, has_same_content: bool) -> Result<Applied, Break> {
         self.is_suspect = true;
+        if has_same_content && !self.repairs() && self.ownership(&live) == Ownership::Ours {
+            return Err(self.continue_as_repair(live).await);
+        }
         if (has_same_content && !self.repairs()) || self.desired.may_stay_deleted() {
-            if has_same_content && self.ownership(&live) == Ownership::Ours {
-                // Only the new UID has to be recorded.
-                return Ok(Applied::Written { uid: live.uid, fields: self.recorded_fields() });
-            }
             return Ok(Applied::Unchanged);
         }
         self.note_drift_or_fail("it was replaced by another object".into())?;
