@@ -2,8 +2,8 @@
 
 use http::header::{ACCEPT, HeaderValue};
 use kube::{
-    api::{ApiResource, Request},
-    core::{Status, request::Error as RequestError},
+    api::{ApiResource, DynamicObject, Request},
+    core::{PartialObjectMeta, Status, request::Error as RequestError},
 };
 use nsclass_shared::{
     api_error::Action,
@@ -77,9 +77,11 @@ impl Sender<'_> {
         }
 
         let identity = &self.object.identity;
-        let api = requests::api(&self.context.client, identity, &self.resource);
+        let url = requests::url(identity, &self.resource);
         while let Some((params, patch)) = write.next_patch() {
-            match api.patch_metadata(&identity.name, &params, &patch).await {
+            // `Write` must see the entries of `managedFields` in the response, which a plain request strips.
+            let request = Request::new(&url).patch_metadata(&identity.name, &params, &patch);
+            match requests::send::<PartialObjectMeta<DynamicObject>>(&self.context.client, request).await {
                 Ok(patched) => write.after_patch(&patched.metadata),
                 Err(error) => {
                     write.after_refused_patch(api_errors::outcome(&error, Action::Update, identity, &self.resource))?;

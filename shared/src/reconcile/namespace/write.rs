@@ -43,7 +43,7 @@ use serde_json::{
 use super::{Cause, Outcome, Precondition, Purpose, Refusal};
 use crate::{api::Drift, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason};
 use pull_secrets::has_pull_secrets;
-use transfer::{Transfer, ends_rolling_updates, our_fields, sets_replicas};
+use transfer::{Forced, Transfer, ends_rolling_updates, our_fields, sets_replicas};
 
 /// The parameters and the body of a PATCH.
 type Request = (PatchParams, Patch<Box<RawValue>>);
@@ -85,8 +85,8 @@ enum Retry {
     Invalid,
     /// Another manager holds a field that the edit changes.
     Conflict,
-    /// An entry of `managedFields` has another version of the kind.
-    Version,
+    /// An entry of `managedFields` has another version of the kind. Ours is moved first, and then all.
+    Version(Forced),
 }
 
 impl<'a> Write<'a> {
@@ -161,8 +161,11 @@ impl<'a> Write<'a> {
             // An adoption removes nothing, and a repair begins with the apply alone.
             _ => Transfer::default(),
         };
-        if self.retries.contains(&Retry::Version) {
-            self.transfer.move_to_version_of(live);
+        if let Some(forced) = self.forced_entries() {
+            let has_moved = self.transfer.move_to_version_of(live, forced);
+            if !has_moved && self.transfer.patch().is_none() {
+                self.move_more_entries(live);
+            }
         }
         // Half an edit can allow more than the old and the new item, so the rest must be known to follow.
         if self.is_edit() && custom::is_custom(self.object) && (self.force || self.transfer.ends_all_conflicts()) {
@@ -197,18 +200,38 @@ impl<'a> Write<'a> {
     /// Takes note of the metadata that the request of [`Self::next_patch`] has returned.
     ///
     /// If the API server cannot convert the object for one entry, it ignores the new entries or erases all, and reports
-    /// success. The patch is then sent again, with all entries in one version.
+    /// success. The patch is then sent again, with more entries in the version of the item.
     pub fn after_patch(&mut self, metadata: &ObjectMeta) {
         let entries = json!(metadata.managed_fields);
         let is_lost = entries[0].is_null() || entries == self.entries_before;
         let was_trial = self.patch.is_some();
-        if is_lost && !was_trial && !self.retries.contains(&Retry::Version) {
+        if is_lost && !was_trial {
             let patched = json!({ "apiVersion": self.manifest["apiVersion"], "metadata": metadata });
-            if self.transfer.move_to_version_of(&patched) {
-                self.retries.push(Retry::Version);
+            let has_moved = self.move_more_entries(&patched);
+            if has_moved {
                 self.patch = self.transfer.patch().cloned();
             }
         }
+    }
+
+    /// The entries that get the version of the item, after a request has failed for the version of an entry.
+    fn forced_entries(&self) -> Option<Forced> {
+        [Forced::All, Forced::Ours].into_iter().find(|forced| self.retries.contains(&Retry::Version(*forced)))
+    }
+
+    /// Moves our entry to the version of `live`, or else all entries. Returns false if that has been tried.
+    fn move_more_entries(&mut self, live: &Value) -> bool {
+        for forced in [Forced::Ours, Forced::All] {
+            if self.retries.contains(&Retry::Version(forced)) {
+                continue;
+            }
+            self.retries.push(Retry::Version(forced));
+            let has_moved = self.transfer.move_to_version_of(live, forced);
+            if has_moved {
+                return true;
+            }
+        }
+        false
     }
 
     /// Takes note that the request of [`Self::next_patch`] has failed.
@@ -285,7 +308,7 @@ impl<'a> Write<'a> {
                 .then_some(Retry::Precondition);
         }
         if error.is_some_and(custom::is_about_a_version) {
-            return Some(Retry::Version);
+            return Some(Retry::Version(if self.forced_entries().is_none() { Forced::Ours } else { Forced::All }));
         }
 
         let can_empty_a_list = || custom::is_custom(self.object) && custom::has_empty_list(self.manifest);

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{
     Api,
-    api::{DeleteParams, DynamicObject, PostParams},
+    api::{DeleteParams, DynamicObject, Patch, PatchParams, PostParams},
 };
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, served};
 use serde_json::{Value, json};
@@ -185,4 +185,44 @@ async fn c42_a_namespace_goes_although_the_kind_of_its_object_has_got_another_sc
         Ok(())
     })
     .await
+}
+
+#[tokio::test]
+async fn c34_c148_a_value_that_a_team_has_set_in_another_version_stays_when_an_edit_drops_another_field() -> Result<()>
+{
+    let scaler = |minimum: Value| {
+        let target = json!({ "name": "cpu", "target": { "type": "Utilization", "averageUtilization": 70 } });
+        let mut spec = json!({
+            "maxReplicas": 5, "scaleTargetRef": { "apiVersion": "apps/v1", "kind": "Deployment", "name": NAME },
+            "metrics": [{ "type": "Resource", "resource": target }],
+        });
+        if !minimum.is_null() {
+            spec["minReplicas"] = minimum;
+        }
+        json!({ "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": { "name": NAME }, "spec": spec })
+    };
+    let ignoring = |item: Value| json!({ "adoption": "Adopt", "drift": "Ignore", "resources": [item] });
+    let world = Stage::open("c148-hold").await?;
+    let scalers = |version| objects(&world, "pay", version, "HorizontalPodAutoscaler", "horizontalpodautoscalers");
+
+    // The object is adopted, so the edit needs a patch of managedFields.
+    world.namespace("pay").create().await?;
+    scalers("autoscaling/v2").create(&PostParams::default(), &serde_json::from_value(scaler(json!(2)))?).await?;
+    world.join("pay", "std").await?;
+    follows(&world, "pay", &world.class("std", ignoring(scaler(json!(2)))).await?).await?;
+    let by_team = PatchParams { field_manager: Some("kubectl-patch".into()), ..PatchParams::default() };
+    let tuning = Patch::Merge(json!({ "spec": { "targetCPUUtilizationPercentage": 30 } }));
+    scalers("autoscaling/v1").patch(NAME, &by_team, &tuning).await?;
+
+    let edited = world.class("std", ignoring(scaler(Value::Null))).await?;
+    eventually("the controller has tried the edit", async || {
+        let status = world.binding("pay").await?.and_then(|binding| binding.status).unwrap_or_default();
+        ensure!(status.observed_class_generation == edited.metadata.generation, "{status:?}");
+        Ok(())
+    })
+    .await?;
+
+    let tuned = scalers("autoscaling/v1").get(NAME).await?;
+    assert_eq!(tuned.data["spec"]["targetCPUUtilizationPercentage"], 30);
+    Ok(())
 }

@@ -35,6 +35,7 @@ pub use dropped::shares_fields;
 pub(super) use entries::our_fields;
 pub(crate) use strategy::ends_rolling_updates;
 pub(super) use theirs::sets_replicas;
+pub(super) use versions::Forced;
 
 /// The most fields of one manager in a message.
 const MAX_FIELDS: usize = 10;
@@ -145,11 +146,11 @@ impl Transfer {
         self.ends_all_conflicts
     }
 
-    /// Also gives all entries the version of `live`, after the API server has failed to convert the object to theirs.
+    /// Also gives entries the version of `live`, after the API server has failed to convert the object to theirs.
     /// Returns whether that changes the patch.
-    pub(super) fn move_to_version_of(&mut self, live: &Value) -> bool {
+    pub(super) fn move_to_version_of(&mut self, live: &Value, forced: Forced) -> bool {
         let before = self.entries(live);
-        let after = versions::in_version_of(live, before.clone(), true);
+        let after = versions::in_version_of(live, before.clone(), forced);
         if after != before {
             self.patch = Some(with_entries(live, json!({}), &after));
         }
@@ -165,7 +166,8 @@ impl Transfer {
         else {
             return false;
         };
-        self.patch = Some(with_entries(live, removal, &versions::in_version_of(live, self.entries(live), false)));
+        self.patch =
+            Some(with_entries(live, removal, &versions::in_version_of(live, self.entries(live), Forced::None)));
         self.protects = true;
         true
     }
@@ -238,7 +240,7 @@ fn holders(fields: &[HeldField]) -> Option<String> {
 }
 
 fn patch(live: &Value, entries: Entries) -> Option<Value> {
-    let entries = versions::in_version_of(live, entries.into_changed()?, false);
+    let entries = versions::in_version_of(live, entries.into_changed()?, Forced::None);
     Some(with_entries(live, json!({}), &entries))
 }
 

@@ -344,7 +344,8 @@ fn c148_in_a_transfer_an_entry_gets_the_new_version_only_if_the_object_has_all_i
     let moved = [in_version("v2", ours(&both)), in_version("v2", updated(&["spec/kept"]))];
     assert_eq!(entries_after(&transfer).unwrap(), [&moved[..], std::slice::from_ref(&renamed)].concat());
 
-    transfer.move_to_version_of(&object);
+    assert!(!transfer.move_to_version_of(&object, Forced::Ours));
+    transfer.move_to_version_of(&object, Forced::All);
     assert_eq!(entries_after(&transfer).unwrap()[2], in_version("v2", renamed));
 }
 
@@ -352,7 +353,7 @@ fn c148_in_a_transfer_an_entry_gets_the_new_version_only_if_the_object_has_all_i
 fn c148_the_updates_of_one_manager_in_two_versions_become_one_entry() {
     let entries = [in_version("v1", updated(&["spec/a"])), in_version("v2", updated(&["spec/b"]))];
     let mut transfer = Transfer::default();
-    transfer.move_to_version_of(&live(json!({ "apiVersion": "v2" }), &entries));
+    transfer.move_to_version_of(&live(json!({ "apiVersion": "v2" }), &entries), Forced::All);
     assert_eq!(entries_after(&transfer), Some(vec![in_version("v2", updated(&["spec/a", "spec/b"]))]));
 }
 

@@ -7,13 +7,22 @@
 use serde_json::Value;
 
 use super::entries::{add, children};
-use crate::reconcile::namespace::live::fields::PathStep;
+use crate::{names::FIELD_MANAGER, reconcile::namespace::live::fields::PathStep};
 
-/// The entries in the version of `live`. A conversion can rename fields, so without `is_forced`, an entry keeps its version
-/// unless the object has all its fields.
-pub(super) fn in_version_of(live: &Value, entries: Vec<Value>, is_forced: bool) -> Vec<Value> {
+/// The entries that get another version although they name a field that the object lacks. A conversion can rename
+/// fields, and the manager of such an entry then loses its hold on them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::reconcile::namespace::write) enum Forced {
+    None,
+    Ours,
+    All,
+}
+
+/// The entries in the version of `live`. An entry keeps its version unless the object has all its fields, or it is forced.
+pub(super) fn in_version_of(live: &Value, entries: Vec<Value>, forced: Forced) -> Vec<Value> {
     let mut moved: Vec<Value> = Vec::new();
     for mut entry in entries {
+        let is_forced = forced == Forced::All || (forced == Forced::Ours && entry["manager"] == FIELD_MANAGER);
         if entry["apiVersion"].is_string() && (is_forced || has_all_fields(live, &entry["fieldsV1"])) {
             entry["apiVersion"] = live["apiVersion"].clone();
         }
