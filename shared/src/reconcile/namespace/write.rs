@@ -41,7 +41,9 @@ use serde_json::{
 };
 
 use super::{Cause, Outcome, Precondition, Purpose, Refusal};
-use crate::{api::Drift, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason};
+use crate::{
+    api::Drift, class::rank::Rank, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason,
+};
 use pull_secrets::has_pull_secrets;
 use transfer::{Forced, Transfer, ends_rolling_updates, our_fields, sets_replicas};
 
@@ -107,7 +109,7 @@ impl<'a> Write<'a> {
             needs_object: false,
             was_read: false,
             version: None,
-            body: with_entries_of_others(object, manifest, &Value::Null),
+            body: body(object, manifest, &Value::Null),
             entries_before: Value::Null,
             transfer: Transfer::default(),
             trial: None,
@@ -149,7 +151,7 @@ impl<'a> Write<'a> {
         self.was_read = true;
         self.entries_before = live["metadata"]["managedFields"].clone();
 
-        let mut body = with_entries_of_others(self.object, self.manifest, live);
+        let mut body = body(self.object, self.manifest, live);
         pod_account::replace_old(self.object, &mut body, live, &our_fields(live));
         self.transfer = match self.cause.purpose {
             Purpose::Converge if self.force => Transfer::for_edit(live, &body),
@@ -340,6 +342,21 @@ impl<'a> Write<'a> {
     fn ignores(&self) -> bool {
         self.cause.drift == Some(Drift::Ignore)
     }
+}
+
+/// What is applied for a manifest. `live` can be null.
+fn body(object: &ObjectIdentity, manifest: &Value, live: &Value) -> Value {
+    let mut body = with_entries_of_others(object, manifest, live);
+
+    // An apply without the list would leave it to a manager that has changed it, with the access that the class has
+    // dropped. Kubernetes itself fills the rules of an aggregated role.
+    if Rank::of(&object.group, &object.kind) == Rank::Grant && body["aggregationRule"].is_null() {
+        let list = if object.kind.ends_with("Binding") { "subjects" } else { "rules" };
+        if body[list].is_null() {
+            body[list] = json!([]);
+        }
+    }
+    body
 }
 
 /// The manifest with the entries that others have in a list which an apply replaces whole. `live` can be null.

@@ -1,0 +1,55 @@
+//! Edits that must arrive whole, or say why they do not (class.md C34, C48, C148).
+
+use anyhow::{Result, ensure};
+use kube::{
+    Api,
+    api::{DynamicObject, Patch, PatchParams},
+};
+use serde_json::{Value, json};
+
+use super::model::NAME;
+use crate::helpers::classes::{Stage, follows, objects};
+
+/// Gives the class of the namespace `pay` this one item, and waits until the namespace is ready with it.
+async fn edit(world: &Stage, drift: &str, item: &Value) -> Result<()> {
+    let class = world.class("std", json!({ "drift": drift, "resources": [item] })).await?;
+    follows(world, "pay", &class).await.map(drop)
+}
+
+async fn open_with(prefix: &str, drift: &str, item: &Value) -> Result<Stage> {
+    let world = Stage::open(prefix).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    edit(&world, drift, item).await?;
+    Ok(world)
+}
+
+async fn patch_as_team(api: &Api<DynamicObject>, patch: Value) -> Result<()> {
+    let by_team = PatchParams { field_manager: Some("kubectl-patch".into()), ..PatchParams::default() };
+    api.patch(NAME, &by_team, &Patch::Merge(patch)).await?;
+    Ok(())
+}
+
+fn item(api_version: &str, kind: &str, content: &Value) -> Value {
+    let mut item = content.clone();
+    item["apiVersion"] = json!(api_version);
+    item["kind"] = json!(kind);
+    item["metadata"]["name"] = json!(NAME);
+    item
+}
+
+#[tokio::test]
+async fn c50_under_ignore_the_last_subject_goes_although_a_team_has_added_another() -> Result<()> {
+    const RBAC: &str = "rbac.authorization.k8s.io/v1";
+    let group = |name| json!({ "apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": name });
+    let role = json!({ "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view" });
+    let with_vendor = item(RBAC, "RoleBinding", &json!({ "roleRef": role, "subjects": [group("vendor")] }));
+    let world = open_with("c50-last", "Ignore", &with_vendor).await?;
+    let bindings = objects(&world, "pay", RBAC, "RoleBinding", "rolebindings");
+    patch_as_team(&bindings, json!({ "subjects": [group("vendor"), group("friends")] })).await?;
+
+    edit(&world, "Ignore", &item(RBAC, "RoleBinding", &json!({ "roleRef": role }))).await?;
+
+    let subjects = bindings.get(NAME).await?.data["subjects"].take();
+    ensure!(subjects.is_null(), "{subjects}");
+    Ok(())
+}
