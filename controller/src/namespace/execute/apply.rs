@@ -42,7 +42,7 @@ pub(super) async fn apply(
         others >= OtherManagers::HaveWritten,
         others == OtherManagers::MayShare,
     );
-    let sender = Sender { context, log, object, resource, manifest };
+    let sender = Sender { context, log, object, resource };
     loop {
         if let Err(outcome) = Box::pin(sender.prepare(&mut write)).await {
             return outcome;
@@ -62,7 +62,6 @@ struct Sender<'a> {
     log: WriteLog<'a>,
     object: &'a ObjectRef,
     resource: ApiResource,
-    manifest: &'a Value,
 }
 
 impl Sender<'_> {
@@ -93,10 +92,11 @@ impl Sender<'_> {
 
     /// Sends the apply. Returns its outcome, and the response of the API server if that is an error.
     async fn apply(&self, write: &Write<'_>) -> (Outcome, Option<Box<Status>>) {
-        let Self { context, log, object, manifest, ref resource } = *self;
+        let Self { context, log, object, ref resource } = *self;
         let request = apply_request(&requests::url(&object.identity, resource), &object.identity.name, write);
         let updated_resource = (!write.is_creation()).then_some(resource);
-        let error = match Box::pin(content::write(context, log, object, manifest, request, updated_resource)).await {
+        let error = match Box::pin(content::write(context, log, object, write.sent(), request, updated_resource)).await
+        {
             Ok(outcome) => return (outcome, None),
             Err(error) => error,
         };

@@ -99,15 +99,15 @@ pub(super) async fn replace(
     outcome.unwrap_or_else(|error| api_errors::outcome(&error, Action::Update, &object.identity, &stored.resource))
 }
 
-/// Sends `request`, which writes `manifest`. For a guardrail (such as a network policy) or a grant (such as a role
-/// binding), also checks that the API server stored what the manifest says (class.md C54).
+/// Sends `request`, which writes `sent`. For a guardrail (such as a network policy) or a grant (such as a role
+/// binding), also checks that the API server has stored that (class.md C54).
 ///
 /// `updated_resource` is the API resource of the object if the request is an apply to an existing object.
 pub(super) async fn write(
     context: &Context,
     log: WriteLog<'_>,
     object: &ObjectRef,
-    manifest: &Value,
+    sent: &Value,
     mut request: Result<HttpRequest<Vec<u8>>, RequestError>,
     updated_resource: Option<&ApiResource>,
 ) -> Result<Outcome, kube::Error> {
@@ -133,7 +133,7 @@ pub(super) async fn write(
     };
     let seen = Seen::deserialize(&whole).map_err(kube::Error::SerdeError)?;
     context.drift.versions.note_seen(log.owner, &object.identity, &seen);
-    if let Some(refusal) = changed_by_admission(object, manifest, &whole, &seen) {
+    if let Some(refusal) = changed_by_admission(object, sent, &whole, &seen) {
         return Ok(Outcome::Refused(refusal));
     }
 
@@ -143,12 +143,12 @@ pub(super) async fn write(
     if let Outcome::Applied { extended, .. } = &mut outcome
         && !*extended
         && let Some(resource) = updated_resource
-        && has_extra_fields(&whole["spec"], &manifest["spec"])
+        && has_extra_fields(&whole["spec"], &sent["spec"])
     {
         let url = requests::url(&object.identity, resource);
         let stored = StoredObject { resource: resource.clone(), url, seen, content: content(&whole), whole };
         let exact = true;
-        let patch = correcting_patch(context, object, &stored, manifest, exact).await;
+        let patch = correcting_patch(context, object, &stored, sent, exact).await;
         let is_correct = matches!(patch, Ok(None));
         *extended = !is_correct;
     }

@@ -259,6 +259,11 @@ impl<'a> Write<'a> {
         *self.precondition == Precondition::Absent
     }
 
+    /// What the apply asks for. It lacks the values of the manifest that are left to others.
+    pub fn sent(&self) -> &Value {
+        &self.body
+    }
+
     /// The apply.
     pub fn apply(&self) -> Request {
         let mut body = self.body.clone();

@@ -53,3 +53,17 @@ async fn c50_under_ignore_the_last_subject_goes_although_a_team_has_added_anothe
     ensure!(subjects.is_null(), "{subjects}");
     Ok(())
 }
+
+#[tokio::test]
+async fn c34_c54_under_ignore_a_quota_that_was_raised_by_hand_stays_ready_through_an_edit() -> Result<()> {
+    let quota =
+        |secrets| item("v1", "ResourceQuota", &json!({ "spec": { "hard": { "pods": "5", "secrets": secrets } } }));
+    let world = open_with("c34-raised", "Ignore", &quota("10")).await?;
+    let quotas = objects(&world, "pay", "v1", "ResourceQuota", "resourcequotas");
+    patch_as_team(&quotas, json!({ "spec": { "hard": { "pods": "50" } } })).await?;
+
+    edit(&world, "Ignore", &quota("20")).await?;
+
+    assert_eq!(quotas.get(NAME).await?.data["spec"]["hard"], json!({ "pods": "50", "secrets": "20" }));
+    Ok(())
+}

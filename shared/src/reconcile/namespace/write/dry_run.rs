@@ -52,8 +52,8 @@ impl Write<'_> {
         self.transfer.moves_dropped_fields()
     }
 
-    /// The values of `live` that differ in `result`, and that another manager holds and we do not. Each has the name of that
-    /// manager, and then its path.
+    /// The values of `live` that differ in `result`, and that we do not hold. Each has the name of its manager, and then
+    /// its path.
     pub fn overwritten(live: &Value, result: &Value) -> BTreeSet<(String, String)> {
         transfer::overwritten(live, result)
     }

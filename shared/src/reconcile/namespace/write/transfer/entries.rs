@@ -56,6 +56,11 @@ impl Entry {
         self.is_of_subresource() || !(self.0["operation"] == "Update" || deploys)
     }
 
+    /// Whether it names its fields in another version of the kind. The status is never written.
+    pub(super) fn has_other_version_than(&self, api_version: &str) -> bool {
+        self.0["apiVersion"].as_str().is_some_and(|own| own != api_version) && self.0["subresource"] != "status"
+    }
+
     /// What it has at a path.
     pub(super) fn at(&self, path: &[String]) -> Option<&Value> {
         path.iter().try_fold(self.0.get("fieldsV1")?, |fields, key| fields.get(key))

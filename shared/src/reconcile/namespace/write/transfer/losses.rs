@@ -7,9 +7,15 @@ use super::{
     entries::{Entries, Entry, HeldField, below, children},
     theirs::{give_string_data, is_empty, is_mark, record_scaling},
 };
-use crate::reconcile::namespace::{live::fields::PathStep, marks};
+use crate::{
+    identity::is_built_in,
+    reconcile::namespace::{content::content, live::fields::PathStep, marks},
+};
 
-/// The fields that differ between `live` and `result`, and that another manager holds and we do not.
+/// Stands for the manager of a value that no entry holds.
+const NO_MANAGER: &str = "unrecorded";
+
+/// The fields that differ between `live` and `result`, and that we do not hold.
 pub(super) fn find(live: &Value, result: &Value) -> Vec<HeldField> {
     let Some(mut entries) = Entries::even_without_ours(live) else { return without_managers(live, result) };
     record_scaling(&mut entries, live);
@@ -24,7 +30,38 @@ pub(super) fn find(live: &Value, result: &Value) -> Vec<HeldField> {
     for (entry, fields) in entries.others_at(&[]) {
         search.compare(entry, &[], fields, live, result);
     }
-    search.found
+
+    let mut found = search.found;
+    if can_have_unrecorded_values(live, &entries) {
+        let values = content(live);
+        unrecorded(&entries, &[], &values, result, &mut found);
+    }
+    found
+}
+
+/// In a built-in kind, a value that no entry holds is a default, unless an entry names it in another version. In a custom
+/// kind it can also be the first scaling.
+fn can_have_unrecorded_values(live: &Value, entries: &Entries<'_>) -> bool {
+    let version = live["apiVersion"].as_str().unwrap_or_default();
+    let group = version.split_once('/').unwrap_or_default().0;
+    !is_built_in(group) || entries.others.iter().any(|entry| entry.has_other_version_than(version))
+}
+
+/// Adds the values below `path` that no entry holds, and for which `result` has another value.
+fn unrecorded(entries: &Entries<'_>, path: &[String], live: &Value, result: &Value, found: &mut Vec<HeldField>) {
+    let is_held = entries.all_at(path).next().is_some();
+    match live {
+        _ if live == result || result.is_null() => {}
+        Value::Object(fields) if !is_held || entries.is_container(path) => {
+            for (name, value) in fields {
+                unrecorded(entries, &below(path, &format!("f:{name}")), value, &result[name], found);
+            }
+        }
+        _ if !is_held && !is_empty(live) => {
+            found.push(HeldField { manager: NO_MANAGER.to_owned(), path: path.to_vec() });
+        }
+        _ => {}
+    }
 }
 
 /// In an object without `managedFields`, all values count as others', unless the class has been repairing them.
