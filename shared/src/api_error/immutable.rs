@@ -3,10 +3,10 @@
 use super::{Action, ApiError, Reading, complaint::Complaint};
 use crate::{reason::Reason, text::first_few};
 
-/// How built-in kinds and most CRDs report an immutable field.
+/// How built-in kinds and most CRDs report an immutable field, in small letters.
 const WORDINGS: [&str; 10] = [
-    "is immutable",
-    "are immutable",
+    "immutable",
+    "cannot be modified",
     "may not change",
     "may not be changed",
     "may not be updated",
@@ -36,8 +36,14 @@ pub(super) fn rule(reading: Reading<'_>) -> Option<ApiError> {
 }
 
 fn cannot_change(complaint: &Complaint) -> bool {
-    let rule = complaint.rule.as_str();
+    let rule = complaint.rule.to_lowercase();
+    // The values of an enum can have any of these words.
+    if rule.starts_with("supported values") {
+        return false;
+    }
     WORDINGS.iter().any(|wording| rule.contains(wording))
+        // A rule without a message is quoted.
+        || ["failedrule:self==oldself", "failedrule:oldself==self"].contains(&&*rule.replace(' ', ""))
         // "updates to statefulset spec for fields other than … are forbidden"
         || (rule.starts_with("updates to ") && rule.trim_end_matches('.').ends_with("forbidden"))
 }

@@ -7,7 +7,7 @@ use kube::{
 };
 use serde_json::{Value, json};
 
-use super::model::NAME;
+use super::model::{NAME, definition};
 use crate::helpers::classes::{Stage, follows, objects};
 
 /// Gives the class of the namespace `pay` this one item, and waits until the namespace is ready with it.
@@ -65,5 +65,37 @@ async fn c34_c54_under_ignore_a_quota_that_was_raised_by_hand_stays_ready_throug
     edit(&world, "Ignore", &quota("20")).await?;
 
     assert_eq!(quotas.get(NAME).await?.data["spec"]["hard"], json!({ "pods": "50", "secrets": "20" }));
+    Ok(())
+}
+
+#[tokio::test]
+async fn c48_each_usual_rule_of_an_immutable_field_leads_to_a_recreation_and_an_invalid_value_does_not() -> Result<()> {
+    let fixed = |message: Option<&str>| json!({ "type": "string", "x-kubernetes-validations": [{ "rule": "self == oldSelf", "message": message }] });
+    let fields = json!({
+        "bare": fixed(None), "capital": fixed(Some("Immutable field")), "modified": fixed(Some("cannot be modified")),
+        "mode": { "type": "string", "enum": ["Mutable", "Immutable"] },
+    });
+    let schema = json!({ "type": "object", "properties": fields });
+    let world = Stage::open("c48-rules").await?;
+    world.cp.apply_yaml(&definition("fixed.example.com", "Queue", &[schema.clone(), schema]).to_string()).await?;
+    let queues = objects(&world, "pay", "fixed.example.com/v2", "Queue", "queues");
+    let content = json!({
+        "metadata": { "annotations": { "nsclass.io/immutable": "Recreate" } },
+        "spec": { "bare": "a", "capital": "a", "modified": "a", "mode": "Mutable" },
+    });
+    let mut queue = item("fixed.example.com/v2", "Queue", &content);
+    world.namespace("pay").of_class("std").create().await?;
+    edit(&world, "Repair", &queue).await?;
+
+    for field in ["bare", "capital", "modified"] {
+        queue["spec"][field] = json!("b");
+        edit(&world, "Repair", &queue).await?;
+        assert_eq!(queues.get(NAME).await?.data["spec"][field], "b");
+    }
+
+    queue["spec"]["mode"] = json!("Other");
+    world.class("std", json!({ "resources": [queue] })).await?;
+    let message = world.not_ready("pay", "InvalidManifest").await?;
+    ensure!(!message.contains("differs in an immutable field"), "{message}");
     Ok(())
 }

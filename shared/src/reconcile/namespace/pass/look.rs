@@ -111,6 +111,7 @@ pub fn is_read_whole(object: &ObjectIdentity) -> bool {
         || is_role_binding(object)
         || object.group_kind().is_stateful_set()
         || object.group_kind().is("", "Service")
+        || object.group_kind().is("", "Pod")
 }
 
 pub(super) fn is_quota(object: &ObjectIdentity) -> bool {

@@ -34,7 +34,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
         }
         if let Trial::Refused(refusal) =
             self.pass.cluster.try_creation(&recreation::to_try(self.desired, &live.whole)).await
-            && recreation::is_obstacle(self.desired, &refusal)
+            && recreation::is_obstacle(self.desired, &live.whole, &refusal)
         {
             let message = format!(
                 "it differs in an immutable field, and stays, because its replacement is refused: {}",
