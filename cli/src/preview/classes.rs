@@ -224,17 +224,14 @@ impl<'a> Classes<'a> {
     ) -> Situation {
         let environment = self.environment;
         let name = &namespace.name_any();
-        let subject = Subject {
-            name,
-            namespace: Some(namespace),
-            scope: environment.scope(namespace),
-            binding,
-            has_suspects: false,
-        };
-        let Ok(wanted) = Wanted::of(&self.catalog, &self.history(), &environment.settings, subject);
-
         let status = binding.and_then(|binding| binding.status.as_ref());
         let ready = status.and_then(|status| get_condition(&status.conditions, conditions::READY));
+        // A namespace that is not ready can have objects that wait for their repair.
+        let has_suspects = ready.is_some_and(|ready| ready.status != "True");
+        let subject =
+            Subject { name, namespace: Some(namespace), scope: environment.scope(namespace), binding, has_suspects };
+        let Ok(wanted) = Wanted::of(&self.catalog, &self.history(), &environment.settings, subject);
+
         let unlicensed = ready.filter(|ready| ready.reason == Reason::LicenceRequired.as_str());
         let runtime =
             RuntimeFacts { unlicensed: unlicensed.map(|ready| ready.message.clone()), ..RuntimeFacts::default() };

@@ -85,11 +85,22 @@ pub(super) async fn observe(
     // Find out which classes the namespace should have, and in which revisions.
     let settings = context.settings();
     let classes = &context.classes;
-    let has_suspects = !drift.suspects.is_empty();
+    // Until the watches have listed a kind, each of its objects may have drifted.
+    let coverage = context.drift.coverage(inventory);
+    let has_suspects = !drift.suspects.is_empty() || coverage.partial;
     let subject = Subject { name, namespace: namespace.as_ref(), scope, binding: binding.as_ref(), has_suspects };
     // The catalog looks for a class in the basis first, and takes all other classes from the cache.
     let catalog = basis.over(classes);
-    let wanted = classes.with_history(&settings, |history| Wanted::of(&catalog, history, &settings, subject)).await?;
+    let (catalog, settings) = (&catalog, &*settings);
+    let choose =
+        |subject| classes.with_history(settings, move |history| Wanted::of(catalog, history, settings, subject));
+    let wanted = match choose(subject).await {
+        // The previous revision only helps with drift, so an edit does not wait for the right to read it.
+        Err(kube::Error::Api(status)) if status.is_forbidden() => {
+            choose(Subject { has_suspects: false, ..subject }).await?
+        }
+        wanted => wanted?,
+    };
 
     // Look up the inputs that these classes need, and render their objects.
     let to_render: Vec<_> = wanted.classes().collect();
@@ -106,7 +117,7 @@ pub(super) async fn observe(
     let runtime = RuntimeFacts {
         suspects: drift.suspects,
         contested: drift.contested,
-        coverage: context.drift.coverage(inventory),
+        coverage,
         search,
         unlicensed: if needs_licence { why_unlicensed(context, basis) } else { None },
         unrecorded: context.drift.unrecorded.of(name, inventory),

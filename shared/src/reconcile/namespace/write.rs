@@ -19,6 +19,7 @@
 //! | `recreation.rs` | what is tried before an object is deleted to be created again |
 //! | `pull_secrets.rs` | the image pull secrets of others stay in a `ServiceAccount` |
 //! | `pod_account.rs` | a workload loses the account that its item has dropped |
+//! | `headless.rs` | a Service cannot lose `clusterIP: None` |
 //! | `custom.rs` | when a custom resource needs a patch: for an emptied map, or for entries in another version |
 //! | `calico.rs` | where the API server of Calico differs |
 
@@ -26,6 +27,7 @@ mod calico;
 mod correction;
 mod custom;
 mod dry_run;
+mod headless;
 mod pod_account;
 pub(super) mod pull_secrets;
 pub(super) mod recreation;
@@ -42,7 +44,12 @@ use serde_json::{
 
 use super::{Cause, Outcome, Precondition, Purpose, Refusal};
 use crate::{
-    api::Drift, class::rank::Rank, identity::ObjectIdentity, json::ApplyBody, names::FIELD_MANAGER, reason::Reason,
+    api::Drift,
+    class::rank::Rank,
+    identity::ObjectIdentity,
+    json::ApplyBody,
+    names::{FIELD_MANAGER, RENDERED_ANNOTATION},
+    reason::Reason,
 };
 use pull_secrets::has_pull_secrets;
 use transfer::{Forced, Transfer, ends_rolling_updates, our_fields, sets_replicas};
@@ -125,12 +132,17 @@ impl<'a> Write<'a> {
     #[must_use]
     pub fn with_other_managers(mut self, version: Option<String>, may_have_written: bool, may_share: bool) -> Self {
         self.version = version;
-        let others_matter = if self.force { may_share } else { may_have_written || sets_replicas(self.manifest) };
+        let others_matter = if self.force {
+            may_share || (may_have_written && self.cause.previous.is_some())
+        } else {
+            may_have_written || sets_replicas(self.manifest)
+        };
         let can_empty_a_map = || custom::is_custom(self.object) && custom::has_empty_map(self.manifest);
+        let can_stay_headless = headless::wants_an_address(self.object, self.manifest);
         self.needs_object = !self.is_creation()
             && (has_pull_secrets(self.object)
                 || pod_account::can_stay(self.object, self.manifest)
-                || (self.is_edit() && (others_matter || can_empty_a_map())));
+                || (self.is_edit() && (others_matter || can_empty_a_map() || can_stay_headless)));
         self
     }
 
@@ -147,6 +159,12 @@ impl<'a> Write<'a> {
         if !matches!(self.precondition, Precondition::Uid(uid) if live["metadata"]["uid"] == **uid) {
             return Err(Outcome::PreconditionFailed);
         }
+        if self.is_edit()
+            && headless::wants_an_address(self.object, self.manifest)
+            && let Some(refusal) = headless::refusal(live, &our_fields(live))
+        {
+            return Err(Outcome::Refused(refusal));
+        }
         self.needs_object = false;
         self.was_read = true;
         self.entries_before = live["metadata"]["managedFields"].clone();
@@ -154,7 +172,7 @@ impl<'a> Write<'a> {
         let mut body = body(self.object, self.manifest, live);
         pod_account::replace_old(self.object, &mut body, live, &our_fields(live));
         self.transfer = match self.cause.purpose {
-            Purpose::Converge if self.force => Transfer::for_edit(live, &body),
+            Purpose::Converge if self.force => Transfer::for_edit(live, &body, self.previous_of(live)),
             Purpose::Converge => {
                 let after_conflict = self.retries.contains(&Retry::Conflict);
                 Transfer::for_edit_beside_others(live, &mut body, self.ignores(), after_conflict)
@@ -338,6 +356,12 @@ impl<'a> Write<'a> {
     fn required_version(&self) -> Option<&str> {
         let is_unprotected = self.is_edit() && !self.force && self.object.group_kind().is("", "Secret");
         if is_unprotected { self.version.as_deref() } else { None }
+    }
+
+    /// The previous manifest, if the object's own mark says that it has that one.
+    fn previous_of(&self, live: &Value) -> Option<&Value> {
+        let mark = |object: &Value| object["metadata"]["annotations"][RENDERED_ANNOTATION].clone();
+        self.cause.previous.filter(|previous| mark(previous) == mark(live))
     }
 
     fn is_edit(&self) -> bool {

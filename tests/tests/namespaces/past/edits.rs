@@ -5,10 +5,11 @@ use kube::{
     Api,
     api::{DynamicObject, Patch, PatchParams},
 };
+use nsclass_shared::names::SUSPEND_ANNOTATION;
 use serde_json::{Value, json};
 
 use super::model::{NAME, definition};
-use crate::helpers::classes::{Stage, follows, objects};
+use crate::helpers::classes::{Stage, class_says, follows, objects, says};
 
 /// Gives the class of the namespace `pay` this one item, and waits until the namespace is ready with it.
 async fn edit(world: &Stage, drift: &str, item: &Value) -> Result<()> {
@@ -97,5 +98,48 @@ async fn c48_each_usual_rule_of_an_immutable_field_leads_to_a_recreation_and_an_
     world.class("std", json!({ "resources": [queue] })).await?;
     let message = world.not_ready("pay", "InvalidManifest").await?;
     ensure!(!message.contains("differs in an immutable field"), "{message}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c148_a_service_that_drops_its_headless_address_is_reported_or_recreated() -> Result<()> {
+    let headless = item("v1", "Service", &json!({ "spec": { "clusterIP": "None", "ports": [{ "port": 80 }] } }));
+    let world = open_with("c148-headless", "Repair", &headless).await?;
+    let services = objects(&world, "pay", "v1", "Service", "services");
+    let mut with_address = item("v1", "Service", &json!({ "spec": { "ports": [{ "port": 80 }] } }));
+
+    world.class("std", json!({ "resources": [with_address] })).await?;
+    says(&world.not_ready("pay", "ImmutableField").await?, &["spec.clusterIP"])?;
+
+    with_address["metadata"]["annotations"] = json!({ "nsclass.io/immutable": "Recreate" });
+    edit(&world, "Repair", &with_address).await?;
+    assert_ne!(services.get(NAME).await?.data["spec"]["clusterIP"], "None");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c148_a_dropped_field_goes_although_it_was_changed_during_a_suspension() -> Result<()> {
+    let settings = |data: Value| item("v1", "ConfigMap", &json!({ "data": data }));
+    let world = open_with("c148-suspended", "Repair", &settings(json!({ "debug": "off", "host": "a" }))).await?;
+    let config_maps = objects(&world, "pay", "v1", "ConfigMap", "configmaps");
+    let suspend = async |value: Option<&str>| {
+        let patch = Patch::Merge(json!({ "metadata": { "annotations": { SUSPEND_ANNOTATION: value } } }));
+        world.namespaces().patch(&world.name("pay"), &PatchParams::default(), &patch).await
+    };
+    suspend(Some("true")).await?;
+    world.not_ready("pay", "Suspended").await?;
+
+    // The team now holds `debug`, so an apply without that key would leave it.
+    patch_as_team(&config_maps, json!({ "data": { "debug": "on", "mine": "team" } })).await?;
+    let edited = world.class("std", json!({ "resources": [settings(json!({ "host": "a" }))] })).await?;
+    class_says(&world, "std", |status| {
+        ensure!(status.observed_generation == edited.metadata.generation, "{status:?}");
+        Ok(())
+    })
+    .await?;
+    suspend(None).await?;
+    follows(&world, "pay", &edited).await?;
+
+    assert_eq!(config_maps.get(NAME).await?.data["data"], json!({ "host": "a", "mine": "team" }));
     Ok(())
 }

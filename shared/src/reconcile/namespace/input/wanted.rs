@@ -34,8 +34,8 @@ use crate::{
     identity::ObjectIdentity,
     names::EXCEPT_ANNOTATION,
     reconcile::namespace::{
-        ClassState, Coverage, Exceptions, NamespaceFacts, NamespaceState, ObjectRef, Observed, Rendering, Search,
-        Situation, Suspect, Suspended, Waiting, allows_removals,
+        ClassState, Coverage, Desired, Exceptions, NamespaceFacts, NamespaceState, ObjectRef, Observed, Rendering,
+        Search, Situation, Suspect, Suspended, Waiting, allows_removals,
     },
     scope::{Verdict, WatchedNamespace},
     text::first_few,
@@ -84,7 +84,8 @@ pub struct Wanted<'a> {
     requested: Option<(&'a str, Version)>,
     /// The class of the existing objects, if the namespace no longer requests it.
     former_class: Option<ClassState>,
-    /// The last applied revision, if no class can be applied, or if a bad value can make its switch wait.
+    /// The last applied revision: if no class can be applied, if a bad value can make its switch wait, or if an edit
+    /// meets objects that may have drifted.
     own: Option<OwnRevision>,
     /// The revision that the namespace has, if an undo reverts it.
     undone: Option<Version>,
@@ -140,11 +141,27 @@ impl<'a> Wanted<'a> {
         let may_wait = wanted.class().is_none_or(|class| wanted.former_class.is_some() && class.has_inputs());
         if let Some(binding) = target.binding
             && target.bound().is_some()
-            && may_wait
+            && (may_wait || wanted.edit_may_meet_drift())
         {
             wanted.own = OwnRevision::of(catalog, history, settings, binding)?;
         }
         Ok(wanted)
+    }
+
+    /// Whether the namespace gets another revision while some of its objects may need a repair.
+    fn edit_may_meet_drift(&self) -> bool {
+        let applied = self.subject.binding.and_then(|binding| binding.status.as_ref()?.revision);
+        self.subject.has_suspects && self.requested.as_ref().is_some_and(|(_, version)| version.revision() != applied)
+    }
+
+    /// The objects before such an edit.
+    fn previous_objects(&self, lookups: &Lookups<'_>) -> Vec<Desired> {
+        match (&self.own, self.target) {
+            (Some(own), Some(target)) if self.edit_may_meet_drift() => {
+                target.as_recorded(&own.class, lookups, self.settings)
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// The class that is rendered.
@@ -226,7 +243,10 @@ impl<'a> Wanted<'a> {
                 left_their_list: leftovers.left_their_list,
             },
             elsewhere: managed.map(Elsewhere::of).unwrap_or_default(),
-            edit: Edit::of(catalog, self.requested.as_ref(), self.undone(lookups)),
+            edit: Edit {
+                previous: self.previous_objects(lookups),
+                ..Edit::of(catalog, self.requested.as_ref(), self.undone(lookups))
+            },
             switch: Switch {
                 own_access: own_access.map(Arc::new),
                 is_leaving_class: own_revision.is_some() && self.requests_another_class(),

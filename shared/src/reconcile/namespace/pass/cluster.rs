@@ -3,6 +3,8 @@
 //! The situation comes from caches. Before the pass takes anything away, it *confirms* the situation: it checks with the
 //! API server that the caches were up to date.
 
+use serde_json::Value;
+
 use super::{Pass, Stop};
 use crate::{
     api::{Drift, NamespaceClassBinding, Revision},
@@ -56,6 +58,8 @@ pub struct Cause<'a> {
     pub purpose: Purpose<'a>,
     /// The setting of the object, if the step writes its manifest.
     pub drift: Option<Drift>,
+    /// The manifest of the object in the revision before, if the object may have drifted from that (class.md C148).
+    pub previous: Option<&'a Value>,
 }
 
 /// What a step is meant to achieve.
@@ -75,13 +79,13 @@ pub enum Purpose<'a> {
 impl<'a> Cause<'a> {
     fn new(progress: &'a Progress, purpose: Purpose<'a>, drift: Option<Drift>) -> Self {
         if let Intent::Converge(goal) = &progress.intent {
-            return Self { class: Some(&goal.class), revision: goal.facts.revision, purpose, drift };
+            return Self { class: Some(&goal.class), revision: goal.facts.revision, purpose, drift, previous: None };
         }
 
         let binding = progress.binding.as_deref();
         let class = binding.map(|binding| binding.spec.class_name.as_str());
         let revision = binding.and_then(|binding| binding.status.as_ref()?.revision);
-        Self { class, revision, purpose, drift }
+        Self { class, revision, purpose, drift, previous: None }
     }
 }
 
@@ -147,7 +151,8 @@ impl<C: Cluster> Pass<'_, C> {
             self.confirm().await?;
         }
 
-        let cause = Cause::new(self.progress, purpose, drift);
+        let previous = step.object().and_then(|object| self.situation.edit.previous_manifest(&object.identity));
+        let cause = Cause { previous, ..Cause::new(self.progress, purpose, drift) };
         Ok(match self.cluster.send_with_cause(&step, cause).await {
             // `Cluster::send` does not retry the request any further, so the request counts as refused.
             Outcome::Busy { refusal, .. } => Outcome::Refused(refusal),

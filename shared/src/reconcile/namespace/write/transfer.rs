@@ -12,6 +12,7 @@ mod dropped;
 mod entries;
 mod losses;
 mod parts;
+mod previous;
 mod result;
 mod strategy;
 mod theirs;
@@ -61,9 +62,14 @@ pub struct Transfer {
 }
 
 impl Transfer {
-    /// The transfer before an edit, for the fields that `manifest` no longer has. `live` is the whole object.
-    pub(crate) fn for_edit(live: &Value, manifest: &Value) -> Self {
-        Entries::of(live).map_or_else(Self::default, |entries| Self::of_dropped_fields(entries, live, manifest))
+    /// The transfer before an edit, for the fields that `manifest` no longer has. `live` is the whole object, and
+    /// `previous` the manifest that it has, if that is known.
+    pub(crate) fn for_edit(live: &Value, manifest: &Value, previous: Option<&Value>) -> Self {
+        let Some(mut entries) = Entries::of(live) else { return Self::default() };
+        if let Some(previous) = previous {
+            previous::claim_dropped_fields(&mut entries, previous, manifest);
+        }
+        Self::of_dropped_fields(entries, live, manifest)
     }
 
     /// The transfer before an edit that does not force. Values that were taken over unchanged become ours alone. If the

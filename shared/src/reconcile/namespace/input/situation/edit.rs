@@ -3,11 +3,11 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
-    api::{FieldId, Revision},
+    api::{Drift, FieldId, Revision},
     catalog::Catalog,
     class::CompiledClass,
     identity::ObjectIdentity,
-    reconcile::namespace::Version,
+    reconcile::namespace::{Desired, Version},
 };
 
 #[derive(Clone, Debug, Default)]
@@ -19,6 +19,8 @@ pub(crate) struct Edit {
     /// During a rollout of the requested class: the revisions that all its namespaces had, and that were not taken back.
     pub(crate) finished: Option<Vec<Revision>>,
     pub(crate) undone: Option<Undone>,
+    /// The objects in the revision that the namespace has, if it gets another one and they may have drifted.
+    pub(crate) previous: Vec<Desired>,
 }
 
 /// The revision that an undo takes from the namespace, and what it gives there. That does not wait for the pace
@@ -44,6 +46,13 @@ impl Edit {
             replaced: recorded("replaced"),
             finished: previous.map(|previous| [recorded("earlierRevisions"), vec![previous]].concat()),
             undone,
+            previous: Vec::new(),
         }
+    }
+
+    /// The previous manifest of an object, if the class has been repairing it. Otherwise changed values are a team's.
+    pub(crate) fn previous_manifest(&self, object: &ObjectIdentity) -> Option<&serde_json::Value> {
+        let previous = self.previous.iter().find(|previous| previous.identity == *object)?;
+        (previous.settings.drift == Drift::Repair).then_some(&previous.manifest)
     }
 }

@@ -48,7 +48,7 @@ fn repaired(mut content: Value) -> Value {
 }
 
 fn edit(entries: &[Value], content: Value) -> Transfer {
-    Transfer::for_edit(&live(json!({}), entries), &repaired(content))
+    Transfer::for_edit(&live(json!({}), entries), &repaired(content), None)
 }
 
 fn entries_after(transfer: &Transfer) -> Option<Vec<Value>> {
@@ -110,7 +110,7 @@ fn c148_a_probe_goes_with_its_defaults_unless_the_class_leaves_drift_alone() {
     let entries = [our_entry.clone(), updated(&["readinessProbe/httpGet/port", "readinessProbe/timeoutSeconds"])];
     assert_eq!(entries_after(&edit(&entries, json!({}))), Some(vec![our_entry]));
 
-    let ignoring = Transfer::for_edit(&live(json!({}), &entries), &json!({}));
+    let ignoring = Transfer::for_edit(&live(json!({}), &entries), &json!({}), None);
     assert_eq!(ignoring.patch(), None);
     assert!(ignoring.warning().unwrap().ends_with("\"velero\" holds .readinessProbe"));
 }
@@ -173,7 +173,7 @@ fn c148_a_rolling_update_goes_unless_another_manager_has_chosen_a_value() {
     ] {
         let content =
             json!({ "spec": { "strategy": { "type": "RollingUpdate", "rollingUpdate": { "maxSurge": value } } } });
-        let transfer = Transfer::for_edit(&live(content, &[ours(&["spec/strategy/type"]), theirs]), &manifest);
+        let transfer = Transfer::for_edit(&live(content, &[ours(&["spec/strategy/type"]), theirs]), &manifest, None);
         let taken = ours(&["spec/strategy/type", "spec/strategy/rollingUpdate"]);
         assert_eq!(entries_after(&transfer).map(|entries| entries[0].clone()), goes.then_some(taken), "{value}");
     }
@@ -340,7 +340,7 @@ fn c148_in_a_transfer_an_entry_gets_the_new_version_only_if_the_object_has_all_i
     let both = ["spec/old", "spec/kept"];
     let object = live(content, &[in_version("v1", ours(&both)), in_version("v1", updated(&both)), renamed.clone()]);
 
-    let mut transfer = Transfer::for_edit(&object, &json!({ "spec": { "kept": 1 } }));
+    let mut transfer = Transfer::for_edit(&object, &json!({ "spec": { "kept": 1 } }), None);
     let moved = [in_version("v2", ours(&both)), in_version("v2", updated(&["spec/kept"]))];
     assert_eq!(entries_after(&transfer).unwrap(), [&moved[..], std::slice::from_ref(&renamed)].concat());
 
@@ -364,7 +364,7 @@ fn c148_our_keys_are_removed_first_only_from_a_map_that_nothing_else_fills() {
         live(content, &[ours(&["spec/alone/a", "spec/beside/a", "spec/port"]), updated(&["spec/beside/mine"])]);
     let manifest = json!({ "spec": { "alone": {}, "beside": {}, "port": 53 } });
 
-    let mut transfer = Transfer::for_edit(&object, &manifest);
+    let mut transfer = Transfer::for_edit(&object, &manifest, None);
     assert!(transfer.empty_maps(&object, &manifest));
     assert_eq!(transfer.patch().unwrap()["spec"], json!({ "alone": { "a": null } }));
     assert_eq!(transfer.patch().unwrap()["metadata"]["resourceVersion"], "7");
@@ -381,7 +381,7 @@ fn c148_the_whole_edit_keeps_the_elements_of_a_team_in_its_lists() {
     let object = live(content, &entries);
     let manifest = repaired(json!({ "env": [variable("A", "2"), variable("NEW", "2")] }));
 
-    let patch = Transfer::for_edit(&object, &manifest).whole_edit(&object, &manifest);
+    let patch = Transfer::for_edit(&object, &manifest, None).whole_edit(&object, &manifest);
     assert_eq!(patch["env"], json!([variable("MINE", "1"), variable("A", "2"), variable("NEW", "2")]));
 }
 
