@@ -2,6 +2,7 @@
 
 mod custom;
 mod edits;
+mod faults;
 mod fields;
 mod law;
 mod model;

@@ -419,3 +419,40 @@ fn encoded(body: &Value) -> Box<RawValue> {
     // invariant: a value can always be written as JSON.
     to_raw_value(&ApplyBody(body)).unwrap_or_default()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The edit of a Secret under `Ignore`, whose version 7 the controller has seen without other managers.
+    fn edit_secret(check: impl FnOnce(Write<'_>)) {
+        let secret = ObjectIdentity { group: String::new(), kind: "Secret".into(), namespace: None, name: "db".into() };
+        let manifest = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": {}, "data": { "password": "YQ==" } });
+        let precondition = Precondition::Uid("u".into());
+        let cause = Cause { drift: Some(Drift::Ignore), ..Cause::default() };
+        let write = Write::new(&secret, &manifest, &precondition, false, cause);
+        check(write.with_other_managers(Some("7".into()), false, false));
+    }
+
+    #[test]
+    fn c34_the_edit_of_a_secret_that_was_not_read_requires_the_version_that_was_seen() {
+        edit_secret(|write| {
+            assert!(!write.needs_object());
+
+            let (_, Patch::Apply(body)) = write.apply() else { panic!("not an apply") };
+
+            let body: Value = serde_json::from_str(body.get()).unwrap();
+            assert_eq!(body["metadata"]["resourceVersion"], "7");
+        });
+    }
+
+    #[test]
+    fn c34_a_secret_that_has_changed_since_it_was_seen_is_read_before_the_edit_is_sent_again() {
+        edit_secret(|mut write| {
+            let outcome = write.after_apply(Outcome::PreconditionFailed, None);
+
+            assert_eq!(outcome, None);
+            assert!(write.needs_object());
+        });
+    }
+}

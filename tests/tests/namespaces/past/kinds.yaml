@@ -138,6 +138,28 @@ kinds:
       - sets: { metadata/labels/mine: team }
       - sets: { rules: [{ apiGroups: [""], resources: [pods], verbs: ["*"] }] }
 
+  - resource: rolebindings
+    is_exact: true
+    item:
+      apiVersion: rbac.authorization.k8s.io/v1
+      kind: RoleBinding
+      roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view }
+      subjects: [&devs { apiGroup: rbac.authorization.k8s.io, kind: Group, name: devs }]
+    edits: [{ subjects: [*devs, { apiGroup: rbac.authorization.k8s.io, kind: Group, name: vendor }] }, { subjects: null }]
+    team:
+      - sets: { metadata/labels/mine: team }
+      - sets: { subjects: [*devs, { apiGroup: rbac.authorization.k8s.io, kind: Group, name: friends }] }
+
+  # It limits only what no other kind of the law needs.
+  - resource: resourcequotas
+    is_exact: true
+    item: { apiVersion: v1, kind: ResourceQuota, spec/hard/persistentvolumeclaims: "5", spec/hard/replicationcontrollers: "5" }
+    edits: [{ spec/hard/persistentvolumeclaims: "10" }, { spec/hard/replicationcontrollers: null }]
+    team:
+      - sets: { metadata/labels/mine: team }
+      - sets: { spec/hard/persistentvolumeclaims: "50" }
+      - sets: { spec/hard/replicationcontrollers: "50" }
+
   - resource: networkpolicies
     is_exact: true
     item: { apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, spec: {} }
@@ -189,13 +211,28 @@ kinds:
       - sets: { spec/rule/from/mine: team }
       - sets: { spec/rule/port: 8080 }
 
-  # Its zone is immutable.
+  # Its zone is immutable, and its disk can only grow. So only a recreation could repair a disk that a team has grown.
   - resource: vaults
-    item: { apiVersion: past.example.com/v1, kind: Vault, metadata/annotations/nsclass.io~immutable: Recreate, spec/zone: a, spec/size: 1 }
+    item:
+      apiVersion: past.example.com/v1
+      kind: Vault
+      metadata/annotations/nsclass.io~immutable: Recreate
+      spec/zone: a
+      spec/size: 1
+      spec/disk: 1
     edits: [{ spec/zone: b }, { spec/size: 2 }, { spec/size: null }]
     team:
       - sets: { spec/mine: team }
       - sets: { spec/size: 9 }
+      - { sets: { spec/disk: 10 }, can_block: true }
+
+  # It has the subresource `scale`.
+  - resource: pools
+    item: { apiVersion: past.example.com/v1, kind: Pool, spec/image: one }
+    edits: [{ spec/image: two }, { spec/replicas: 2 }]
+    team:
+      - sets: { spec/zone: team }
+      - { sets: { spec/replicas: 5 }, scales: true }
 
   - resource: gates
     is_exact: true
@@ -233,5 +270,10 @@ definitions:
     - &vault
       type: object
       x-kubernetes-preserve-unknown-fields: true
-      properties: { zone: { type: string, x-kubernetes-validations: [{ rule: self == oldSelf, message: zone is immutable }] } }
+      properties:
+        zone: { type: string, x-kubernetes-validations: [{ rule: self == oldSelf, message: zone is immutable }] }
+        disk: { type: integer, x-kubernetes-validations: [{ rule: self >= oldSelf, message: can not be less than before }] }
     - *vault
+  Pool:
+    - &pool { type: object, properties: { image: { type: string }, zone: { type: string }, replicas: { type: integer, default: 1 } } }
+    - *pool

@@ -1,12 +1,12 @@
-//! The law of writes, on the real API server. After any past, under each setting of `drift`, and whatever a team and
-//! the class then do:
+//! The law of writes, on the real API server. After any past, under each setting of `drift`, whatever a team and
+//! the class then do, and with any fault before the last edit or undo:
 //!
 //! - **Kept:** the object has its UID, and a team's value stays unless C34, C148 or C149 gives it to the class.
 //! - **Arrived:** the other fields of the item are as in a new namespace, or the binding or an event names the object.
 //! - **Predicted:** before each edit, `nsclass plan --check=all` says whether it is refused, whether the object is recreated,
 //!   and which value of a team's it overwrites or removes. Only a recreation that it has named is an exception to Kept.
 //!
-//! `PROPTEST_RNG_SEED` chooses the combinations. `kinds.yaml` has their parts, and `model.rs` what is expected.
+//! `PROPTEST_RNG_SEED` chooses the combinations. `kinds.yaml` has their parts, `faults.rs` the faults, and `model.rs` what is expected.
 
 use std::{collections::BTreeMap, path::PathBuf};
 
@@ -27,6 +27,7 @@ use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, PATIENT
 use serde_json::{Value, json};
 
 use super::{
+    faults::{self, Fault},
     fields::{self, Fields, get, is_element, overlap, wholes_around},
     model::{Change, Kind, Made, NAME, Story, Table, definition},
     pasts::{Objects, Past},
@@ -67,17 +68,20 @@ async fn play(dice: &mut Rng) -> Result<()> {
 
     fleet.let_teams_work(dice).await?;
     fleet.check().await?;
-    let before = fleet.plan_edit(&cp, dice).await?;
+    let before_first_edit = fleet.plan_edit(&cp, dice).await?;
     fleet.store_classes().await?;
-    fleet.check_edit(&before).await?;
+    fleet.check_edit(&before_first_edit).await?;
     fleet.let_teams_work(dice).await?;
     fleet.check().await?;
 
     // The next controller has seen none of this, and finds the edit when it starts.
     let before = fleet.plan_edit(&cp, dice).await?;
     stop(operator).await?;
+    let _closed_port = faults::begin_outage(&cp).await?;
+    fleet.suffer_faults(&before_first_edit).await?;
     fleet.store_classes().await?;
     let _operator = start().await?;
+    fleet.end_outages().await?;
     fleet.check_edit(&before).await
 }
 
@@ -113,13 +117,14 @@ struct Tenant {
     short: String,
     class: usize,
     past: Past,
+    fault: Fault,
     uids: Vec<Value>,
     team: Vec<Vec<Made>>,
 }
 
 /// The set-up.
 impl<'a> Fleet<'a> {
-    /// Each setting of `drift` has two classes, which share a namespace for each past.
+    /// Each setting of `drift` has two classes, which share a namespace for each past. Each class has each fault.
     fn new(cp: &ControlPlane, kinds: &'a [Kind], dice: &mut Rng) -> Result<Self> {
         let mut classes = Vec::new();
         let mut tenants = Vec::new();
@@ -127,10 +132,12 @@ impl<'a> Fleet<'a> {
             let mut pasts = Past::ALL;
             dice.shuffle(&mut pasts);
             for (undoes, pasts) in [true, false].into_iter().zip(pasts.chunks(Past::ALL.len() / 2)) {
-                for &past in pasts {
-                    let short = format!("{drift:?}-{past:?}-{}", tenants.len()).to_lowercase();
+                let mut faults = Fault::ALL;
+                dice.shuffle(&mut faults);
+                for (&past, fault) in pasts.iter().zip(faults) {
+                    let short = format!("{drift:?}-{past:?}-{fault:?}-{}", tenants.len()).to_lowercase();
                     let team = kinds.iter().map(|kind| Vec::from_iter(deployed_change(kind, past))).collect();
-                    tenants.push(Tenant { short, class: classes.len(), past, uids: Vec::new(), team });
+                    tenants.push(Tenant { short, class: classes.len(), past, fault, uids: Vec::new(), team });
                 }
                 let versions = kinds.iter().map(|kind| vec![kind.item.clone()]).collect();
                 classes.push(Class {
@@ -203,12 +210,16 @@ impl<'a> Fleet<'a> {
         })
         .await?;
 
+        self.note_uids(&snapshot);
+        Ok(())
+    }
+
+    fn note_uids(&mut self, snapshot: &Snapshot) {
         for tenant in &mut self.tenants {
             let name = self.world.name(&tenant.short);
             tenant.uids =
                 (0..self.kinds.len()).map(|index| snapshot.object(&name, index)["metadata"]["uid"].clone()).collect();
         }
-        Ok(())
     }
 
     fn objects<'s>(&'s self, tenant: &'s Tenant) -> Objects<'s> {
@@ -255,6 +266,42 @@ impl Fleet<'_> {
         };
         self.prediction = Prediction::of(cp, &self.classes.iter().map(manifest).collect::<Vec<_>>()).await?;
         self.snapshot().await
+    }
+
+    /// `earlier` has the bindings before the last edit.
+    async fn suffer_faults(&mut self, earlier: &Snapshot) -> Result<()> {
+        let suffer = async |tenant: &Tenant| {
+            let status = serde_json::from_value(earlier.status(&self.world.name(&tenant.short)).clone())?;
+            self.objects(tenant).suffer(tenant.fault, status).await.with_context(|| tenant.short.clone())
+        };
+        try_join_all(self.tenants.iter().map(suffer)).await?;
+
+        let restored = self.snapshot().await?;
+        self.note_uids(&restored);
+        Ok(())
+    }
+
+    /// Ends the outage of each namespace as soon as the controller has met it.
+    async fn end_outages(&self) -> Result<()> {
+        let end = async |tenant: &Tenant| {
+            eventually("the controller has tried the edit", async || {
+                let status = self.world.binding(&tenant.short).await?.and_then(|binding| binding.status);
+                let generation = status.and_then(|status| status.observed_class_generation);
+                ensure!(generation == self.classes[tenant.class].generation, "{}", tenant.short);
+                Ok(())
+            })
+            .await?;
+            faults::end_outage(self.objects(tenant)).await?;
+
+            eventually("no request fails any more", async || {
+                let status = json!(self.world.binding(&tenant.short).await?.and_then(|binding| binding.status));
+                let mut failures = status["failures"]["items"].as_array().into_iter().flatten();
+                ensure!(failures.all(|failure| failure["reason"] != "ApplyFailed"), "{status}");
+                Ok(())
+            })
+            .await
+        };
+        try_join_all(self.tenants.iter().filter(|tenant| tenant.fault == Fault::RefusedWrite).map(end)).await.map(drop)
     }
 
     async fn store_classes(&mut self) -> Result<()> {

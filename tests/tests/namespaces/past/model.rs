@@ -65,6 +65,10 @@ pub(super) fn definition(group: &str, kind: &str, specs: &[Value; 2]) -> Value {
         version["name"] = json!(name);
         version["storage"] = json!(name == "v2");
         version["schema"]["openAPIV3Schema"]["properties"] = json!({ "spec": spec });
+        if spec["properties"]["replicas"].is_object() {
+            let paths = json!({ "specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas" });
+            version["subresources"] = json!({ "scale": paths });
+        }
         version
     };
     definition["spec"]["versions"] = ["v1", "v2"].into_iter().zip(specs).map(version).collect();
@@ -165,6 +169,13 @@ impl Story<'_> {
         let is_claimed = match self.drift {
             // C34: a grant is the exception under each setting.
             _ if self.kind.name() == "Role" => since.iter().any(|item| item.contains_key(path)),
+            _ if self.kind.name() == "RoleBinding" => {
+                path == "subjects" || since.iter().any(|item| item.contains_key(path))
+            }
+            // C34: no manager is recorded for the first scaling of a custom kind. "Predicted" holds for it.
+            _ if self.kind.name() == "Pool" && made.change.scales && !since[0].contains_key(path) => {
+                since.iter().any(|item| item.contains_key(path))
+            }
             // C34 and C149: a field of the item, or what displaces one.
             Drift::Repair => since.iter().any(|item| {
                 item.contains_key(path) || made.change.place.as_ref().is_some_and(|place| has(item, place))

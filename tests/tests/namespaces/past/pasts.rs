@@ -150,7 +150,7 @@ impl Objects<'_> {
         Ok(())
     }
 
-    async fn export(self, kind: &Kind) -> Result<Value> {
+    pub(super) async fn export(self, kind: &Kind) -> Result<Value> {
         let mut object = json!(self.api(kind).get(NAME).await?);
         object.as_object_mut().context("an object")?.remove("status");
         let metadata = object["metadata"].as_object_mut().context("metadata")?;
