@@ -1047,9 +1047,9 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               ignoreManagers:
-                description: Field managers whose changes are not written, besides
-                  those of Flux, Argo CD and autoscalers. List the manager of any
-                  other tool that applies this folder.
+                description: Field managers that count as tools, also if they are
+                  those of kubectl or are in `personManagers`. Their changes are not
+                  written, and no event reports them as unknown.
                 items:
                   maxLength: 128
                   minLength: 1
@@ -1126,6 +1126,18 @@ spec:
                     && !self.matches('(?i)(^|/)[.]git(modules|attributes)?([ .:/]|$)|~[0-9]')
                     && self.split('/').all(part, part != '' && part != '.' && part
                     != '..'))
+              personManagers:
+                description: Field managers that count as people, besides those of
+                  kubectl and nsclass. Only the changes of people are written, so
+                  list the managers of your other clients, such as a dashboard. Flux,
+                  Argo CD, Helm and autoscalers never count as people.
+                items:
+                  maxLength: 128
+                  minLength: 1
+                  type: string
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: set
               providerRef:
                 description: The GitProvider in this namespace. This field is immutable.
                 properties:
@@ -1143,11 +1155,12 @@ spec:
                   rule: self == oldSelf
               prune:
                 default: OnEvent
-                description: What to do with documents whose live object no longer
-                  exists. `Never` keeps them. `OnEvent` deletes a document when the
-                  operator sees that its object is deleted. `Always` also deletes
-                  documents whose object was never seen, once they are unchanged for
-                  an hour.
+                description: 'What to do with documents whose live object no longer
+                  exists. `Never` keeps them. `OnEvent` deletes a document if its
+                  object had the annotation `nsclass.io/prune: "true"` when it was
+                  deleted. `Always` deletes it whoever has deleted the object, and
+                  also documents whose object was never seen, once they are unchanged
+                  for an hour.'
                 enum:
                 - Never
                 - OnEvent

@@ -149,8 +149,9 @@ spec:
                   pattern: ^[\w-]+(\.[\w-]+|\["[^"]+"\]|\[\*\]|\[\w+=[^\]]+\])*$
               ignoreManagers:
                 description: >-
-                  Field managers whose changes are not written, besides those of Flux, Argo CD
-                  and autoscalers. List the manager of any other tool that applies this folder.
+                  Field managers that count as tools, also if they are those of kubectl or are in
+                  `personManagers`. Their changes are not written, and no event reports them as
+                  unknown.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: set
@@ -226,6 +227,18 @@ spec:
                     (!self.matches('[\\x00-\\x1f\\x7f-\\x{9f}\\\\\\x{200c}-\\x{200f}\\x{202a}-\\x{202e}\\x{206a}-\\x{206f}\\x{feff}]') &&
                     !self.matches('(?i)(^|/)[.]git(modules|attributes)?([ .:/]|$)|~[0-9]') && self.split('/').all(part, part !=
                     '' && part != '.' && part != '..'))
+              personManagers:
+                description: >-
+                  Field managers that count as people, besides those of kubectl and nsclass. Only
+                  the changes of people are written, so list the managers of your other clients,
+                  such as a dashboard. Flux, Argo CD, Helm and autoscalers never count as people.
+                type: array
+                maxItems: 32
+                x-kubernetes-list-type: set
+                items:
+                  type: string
+                  maxLength: 128
+                  minLength: 1
               providerRef:
                 description: The GitProvider in this namespace. This field is immutable.
                 type: object
@@ -243,11 +256,7 @@ spec:
                     maxLength: 253
                     minLength: 1
               prune:
-                description: >-
-                  What to do with documents whose live object no longer exists. `Never` keeps
-                  them. `OnEvent` deletes a document when the operator sees that its object is
-                  deleted. `Always` also deletes documents whose object was never seen, once they are
-                  unchanged for an hour.
+                description: "What to do with documents whose live object no longer exists. `Never` keeps them. `OnEvent` deletes a document if its object had the annotation `nsclass.io/prune: \"true\"` when it was deleted. `Always` deletes it whoever has deleted the object, and also documents whose object was never seen, once they are unchanged for an hour."
                 type: string
                 default: OnEvent
                 enum:
