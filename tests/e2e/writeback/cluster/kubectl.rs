@@ -129,11 +129,11 @@ async fn f37_an_unknown_client_is_reported_and_a_scaling_to_zero_is_a_conflict()
     apply_yaml_as(&stage.cp.admin(), FLUX, &web).await?;
     let _operator = connect(&stage, &web).await?;
 
-    kubectl(&stage, "label deployment web --field-manager=dashboard first=unknown").await?;
+    kubectl(&stage, "label deployment web --field-manager=dashboard reviewed=yes").await?;
     stage.has_event("NotWritten", "the field manager \"dashboard\"").await?;
     kubectl(&stage, "scale deployment web --replicas 2").await?;
     let written = stage.file_says(FILE, "replicas: 2").await?;
-    ensure!(!written.contains("unknown"), "{written}");
+    ensure!(!written.contains("reviewed"), "{written}");
 
     kubectl(&stage, "scale deployment web --replicas 0").await?;
     until_target_says(&stage, "nothing shows who has changed spec.replicas").await?;
@@ -149,7 +149,7 @@ async fn f37_a_new_label_does_not_commit_what_admission_adds_to_a_persons_argume
     apply_yaml_as(&stage.cp.admin(), "kubectl", &web).await?;
     stage.cp.apply_yaml(&admission).await?;
     let _operator = connect(&stage, &web).await?;
-    let dry_run = "label deployment web team=pay --dry-run=server --output=json";
+    let dry_run = r#"patch deployment web -p {"metadata":{"labels":{"team":"pay"}}} --dry-run=server --output=json"#;
     eventually("admission adds the token", async || says(&kubectl(&stage, dry_run).await?, &["canary-token"])).await?;
 
     kubectl(&stage, "label deployment web team=pay").await?;
