@@ -111,7 +111,7 @@ pub struct Folder {
 pub(crate) struct Users {
     /// They are the neighbours of an overlay without objects. An error says why they are unknown.
     pub(crate) applications: Result<Overlay, Finding>,
-    /// Whether one of them has patches, replacements or components (F81).
+    /// Whether one of them has patches, replacements or components (F82).
     pub(crate) is_patched: bool,
 }
 

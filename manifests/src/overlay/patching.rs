@@ -1,4 +1,4 @@
-//! Finds the kustomizations that patch a folder from outside (folders.md F81). It reads only kustomization files, and
+//! Finds the kustomizations that patch a folder from outside (folders.md F82). It reads only kustomization files, and
 //! needs no kustomize.
 
 use std::collections::{BTreeMap, BTreeSet};

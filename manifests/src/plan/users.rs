@@ -1,5 +1,5 @@
 //! Checks that an edit of a plain folder changes nothing else in the applications that use the folder. They must still
-//! build, and still set its images (folders.md F34, F81).
+//! build, and still set its images (folders.md F34, F82).
 
 mod changed_fields;
 

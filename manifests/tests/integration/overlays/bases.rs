@@ -1,4 +1,4 @@
-//! An edit of a plain folder changes no other value in an application that builds on it (F81).
+//! An edit of a plain folder changes no other value in an application that builds on it (F82).
 
 use nsclass_manifests::overlay::PatchingKustomizations;
 
@@ -39,7 +39,7 @@ fn patching(field: &str) -> String {
 }
 
 #[test]
-fn f81_by_default_a_folder_is_refused_if_a_kustomization_on_the_way_to_it_patches() {
+fn f82_by_default_a_folder_is_refused_if_a_kustomization_on_the_way_to_it_patches() {
     struct Case {
         name: &'static str,
         others: &'static [(&'static str, &'static str)],
@@ -120,7 +120,7 @@ fn remove(web: &mut Value, list: &str, index: usize) {
 }
 
 #[test]
-fn f81_with_overlays_an_edit_is_refused_if_it_moves_what_a_patch_finds_by_position() {
+fn f82_with_overlays_an_edit_is_refused_if_it_moves_what_a_patch_finds_by_position() {
     struct Case {
         name: &'static str,
         patched: &'static str,
@@ -182,7 +182,7 @@ fn f81_with_overlays_an_edit_is_refused_if_it_moves_what_a_patch_finds_by_positi
 }
 
 #[test]
-fn f81_with_overlays_an_edit_is_refused_if_a_replacement_copies_it_to_another_field() {
+fn f82_with_overlays_an_edit_is_refused_if_a_replacement_copies_it_to_another_field() {
     let prod = "resources: [../app]\nreplacements:\n- source: {kind: Deployment, fieldPath: spec.replicas}\n  targets:\n  \
                 - {select: {kind: Deployment}, fieldPaths: [spec.template.spec.containers.0.env.2.value]}\n";
 
@@ -192,7 +192,7 @@ fn f81_with_overlays_an_edit_is_refused_if_a_replacement_copies_it_to_another_fi
 }
 
 #[test]
-fn f81_with_overlays_a_patched_folder_gets_no_edit_that_kustomize_cannot_check() {
+fn f82_with_overlays_a_patched_folder_gets_no_edit_that_kustomize_cannot_check() {
     let prod = patching("containers/0/env/1/value");
 
     let refusal = refusal(&prod, "no-such-program", |web| remove(web, "containers/0/env", 0));

@@ -136,7 +136,7 @@ async fn f73_objects_that_share_an_image_are_written_once_they_agree() -> Result
 }
 
 #[tokio::test]
-async fn f81_a_folder_is_refused_while_a_kustomization_outside_of_it_patches_it() -> Result<()> {
+async fn f82_a_folder_is_refused_while_a_kustomization_outside_of_it_patches_it() -> Result<()> {
     let origin = Origin::with(crate::helpers::repositories::FILES)?;
     let server = Https::start(&origin).await?;
     let live = Live::with(&[("one", "info"), ("two", "info")]);

@@ -1,4 +1,4 @@
-//! Keeps the kustomizations of the branch that patch other folders (folders.md F81). They are read once for all
+//! Keeps the kustomizations of the branch that patch other folders (folders.md F82). They are read once for all
 //! targets, and again only if a kustomization has changed.
 
 use std::sync::Arc;
