@@ -79,7 +79,7 @@ fn f37_what_admission_adds_to_a_list_during_the_write_of_another_manager_is_neve
     ] {
         let owner = |second| manager("kubectl-create", second, &json!({ "f:spec": { format!("f:{field}"): {} } }));
         // The label comes in the same second as the object.
-        let labeller = manager("kubectl-label", 1, &json!({ "f:metadata": { "f:labels": { "f:team": {} } } }));
+        let label_write = manager("kubectl-label", 1, &json!({ "f:metadata": { "f:labels": { "f:team": {} } } }));
         let labelled = |items: Value| {
             let mut object = object("Release", &json!({ field: items }));
             object["metadata"]["labels"] = json!({ "team": "pay" });
@@ -90,11 +90,11 @@ fn f37_what_admission_adds_to_a_list_during_the_write_of_another_manager_is_neve
         world.put(&owned(document, &[owner(1)]));
         world.restart();
 
-        world.put(&owned(labelled(json!([own, added])), &[owner(1), labeller.clone()]));
+        world.put(&owned(labelled(json!([own, added])), &[owner(1), label_write.clone()]));
         assert_eq!(world.git["web"], labelled(json!([own])), "{field}");
         assert!(world.notes.concat().contains("admission has added"), "{field}: {:?}", world.notes);
 
-        world.put(&owned(labelled(json!([own, added, edit])), &[owner(2), labeller]));
+        world.put(&owned(labelled(json!([own, added, edit])), &[owner(2), label_write]));
         assert!(!world.git["web"].to_string().contains("canary"), "{field}: {}", world.git["web"]);
     }
 }

@@ -171,14 +171,12 @@ impl<'p> History<'p> {
                 live.clock = clock;
                 live.replace(client, commit.get(&self.commits));
             }
-            (_, None) => {}
             (Event::ToolSets(client, name), Some(live)) => live.set(client, name, &format!("tool-{clock}")),
             // If a person's edit of the list is missed too, nothing tells the two apart.
             (Event::AdmissionAdds, Some(live)) if self.is_watched => {
                 live.set(TOOLS[0], "C", &format!("tool-{clock}"));
                 live.values.entry("args".into()).and_modify(|args| *args = format!("{args},token-{clock}"));
             }
-            (Event::AdmissionAdds, _) => {}
             (Event::ScaleToOrFromZero, Some(live)) => {
                 live.scale_unrecorded(if live.values["replicas"] == "0" { 3 } else { 0 });
             }
@@ -206,6 +204,7 @@ impl<'p> History<'p> {
                 }
                 self.live = None;
             }
+            (Event::AdmissionAdds, _) | (_, None) => {}
         }
     }
 
