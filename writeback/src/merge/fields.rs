@@ -165,6 +165,11 @@ impl Merge<'_> {
             self.found.of_applier.unseen.push(Unseen { path: self.path.clone(), texts, is_certain: false });
         }
 
+        // A list is one value, so a person's next edit would also commit what a controller has put into it.
+        if sides.wanted.is_some_and(Value::is_array) && self.writers.of(&self.path, sides.live) == Writer::Controller {
+            self.found.of_applier.unseen.push(Unseen { path: self.path.clone(), texts: Vec::new(), is_certain: false });
+        }
+
         if self.holds_older_value(sides, before, now) {
             self.found.differs = true;
             self.found.has_open_edit = true;

@@ -186,3 +186,16 @@ fn f37_a_new_document_lacks_the_annotations_of_tools() {
 
     assert_eq!((&world.git["settings"], &*world.conflicts()), (&settings("info"), ""));
 }
+
+#[test]
+fn f37_a_persons_edit_of_a_list_does_not_commit_what_a_controller_has_put_into_it() {
+    let release = |args: &[&str]| object("Release", &json!({ "args": args }));
+    let set_by = |name, args| owned(release(args), &[manager(name, 1, &json!({ "f:spec": { "f:args": {} } }))]);
+    let mut world = World::agreed_on(&[release(&["serve"])]);
+    world.put(&set_by("rollouts-controller", &["serve", "canary"]));
+
+    world.put(&set_by("kubectl-edit", &["serve", "canary", "verbose"]));
+
+    assert_eq!(world.git["web"], release(&["serve"]));
+    assert!(world.conflicts().contains("spec.args"), "{}", world.conflicts());
+}
