@@ -128,7 +128,11 @@ pub(super) fn compare(
         None if record.is_some() => comparison.without_document(may_create),
         None if may_create => comparison.write_whole(),
         None if is_derived => Outcome::default(),
-        None => Outcome { foreign: comparison.write_whole().record, is_copy, differs: true, ..Outcome::default() },
+        None => {
+            // No document has stated its values, so a rollback must not count them as seen.
+            let foreign = comparison.write_whole().record.map(|record| Record { stated: Vec::new(), ..record });
+            Outcome { foreign, is_copy, differs: true, ..Outcome::default() }
+        }
         // The folder engine refuses an object of another API version, and says why.
         Some(document) if document["apiVersion"] != object["apiVersion"] => comparison.write_whole(),
         Some(document) if comparison.is_secret || document["sops"].is_object() => comparison.encrypted(document),

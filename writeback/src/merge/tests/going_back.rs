@@ -72,14 +72,17 @@ fn f81_nothing_of_a_rollback_is_written_if_the_document_never_had_one_of_its_val
 
 #[test]
 fn f81_a_value_that_was_live_at_first_sight_does_not_count_as_stated() {
-    let mut world = World::new(&[document("image=2 A=public")]);
-    let mut live = Workload::default();
-    write(&mut world, &mut live, FLUX, &fields("image=1 A=canary"));
-    write(&mut world, &mut live, FLUX, &fields("image=2 A=public"));
+    for has_document in [true, false] {
+        let mut world = World::new(&if has_document { vec![document("image=2 A=public")] } else { vec![] });
+        let mut live = Workload::default();
+        write(&mut world, &mut live, FLUX, &fields("image=1 A=canary"));
+        world.git.insert("web".into(), document("image=2 A=public"));
+        write(&mut world, &mut live, FLUX, &fields("image=2 A=public"));
 
-    write(&mut world, &mut live, ROLLBACK, &fields("image=1 A=canary"));
+        write(&mut world, &mut live, ROLLBACK, &fields("image=1 A=canary"));
 
-    assert_eq!(world.git["web"], document("image=2 A=public"));
+        assert_eq!(world.git["web"], document("image=2 A=public"), "{has_document}");
+    }
 }
 
 #[test]
