@@ -305,6 +305,11 @@ impl Stage {
         self.until("GitTarget", "pay", "apps", "Ready", "True", "Pushed").await
     }
 
+    /// Waits until everything is pushed, including the files of new objects, which no kustomization lists.
+    pub(crate) async fn pushed_but_not_built(&self) -> Result<Value> {
+        self.until("GitTarget", "pay", "apps", "Ready", "False", "NotBuilt").await
+    }
+
     /// Waits until a file of the branch contains these words; returns it.
     pub(crate) async fn file_says(&self, path: &str, words: &str) -> Result<String> {
         eventually(format!("{path} says {words:?}"), async || {

@@ -83,7 +83,7 @@ async fn f50_f57_a_new_leader_writes_what_changed_live_and_keeps_what_changed_in
         stage.file_says(&path(name), &level).await?;
     }
     eventually("the last push is reported", async || {
-        ensure!(stage.ready().await?["commit"] == stage.origin.tip()?);
+        ensure!(stage.pushed_but_not_built().await?["commit"] == stage.origin.tip()?);
         Ok(())
     })
     .await?;

@@ -207,7 +207,7 @@ async fn f62_a_target_with_hidden_places_writes_nothing_without_its_key() -> Res
     secrets.create(&PostParams::default(), &key).await?;
     let operator = stage.operator().await?;
     ensure!(stage.file_says(FILE, "second").await?.contains("${LEVEL}"));
-    stage.ready().await?;
+    stage.pushed_but_not_built().await?;
     stage.kill(&operator).await?;
 
     // The other remedy needs no restart.
@@ -217,7 +217,7 @@ async fn f62_a_target_with_hidden_places_writes_nothing_without_its_key() -> Res
     let label = status.split(' ').find(|word| word.starts_with(AGREED_STATE_LABEL)).context("no label is named")?;
     let revisions: Api<ControllerRevision> = Api::namespaced(stage.cp.admin(), OPERATOR_NAMESPACE);
     revisions.delete_collection(&delete, &ListParams::default().labels(label)).await?;
-    stage.ready().await?;
+    stage.pushed_but_not_built().await?;
     ensure!(!stage.origin.git(["log", "-p"])?.contains("canary"));
     Ok(())
 }

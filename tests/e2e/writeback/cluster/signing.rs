@@ -65,7 +65,7 @@ async fn f69_every_commit_is_signed_also_a_merge_and_after_a_lost_race() -> Resu
     let fingerprint = stage.origin.git(["log", "-1", "--format=%GF", ours.lines().next().context("no commit")?])?;
     let status = stage.status("GitProvider", "pay", "origin").await?.to_string();
     says(&status, &["signed with the key SHA256:", fingerprint.trim()])?;
-    let shown = format!("{history}{}{}", operator.log()?, stage.ready().await?);
+    let shown = format!("{history}{}{}", operator.log()?, stage.pushed_but_not_built().await?);
     ensure!(key.private.lines().all(|line| line.len() < 20 || !shown.contains(line)), "the key is shown");
     Ok(())
 }

@@ -94,7 +94,7 @@ async fn f39_a_secret_is_encrypted_for_its_recipients() -> Result<()> {
     };
     put(&stage, "1", "c2VzYW1lLW9wZW4=").await?;
     reads("c2VzYW1lLW9wZW4=").await?;
-    let report = stage.report("pushed", |report| report.synced.reason.as_str() == "Pushed").await?;
+    let report = stage.report("pushed", |report| report.synced.reason.as_str() == "NotBuilt").await?;
     ensure!(report.refused.count == 0, "{report:?}");
     let commits = origin.log()?.len();
     // Without a change, and after a restart, nothing is encrypted again.

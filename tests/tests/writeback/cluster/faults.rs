@@ -107,7 +107,7 @@ async fn f23_f50_an_unavailable_api_group_changes_and_deletes_nothing() -> Resul
     stage.make::<WatchRule>("pay", "widgets", widgets_too).await?;
     let path = format!("apps/{namespace}/{group}/widgets/big.yaml");
     stage.file_says(&path, "level: one").await?;
-    stage.ready().await?;
+    stage.pushed_but_not_built().await?;
 
     let services = served::make_unavailable(stage.cp, &group).await?;
     let name = format!("v1.{group}");
@@ -162,7 +162,7 @@ async fn f50_a_deletion_waits_while_the_watch_of_most_objects_is_broken() -> Res
     });
     stage.make::<WatchRule>("pay", "widgets", rule).await?;
     let has_documents = async |count: usize| {
-        ensure!(stage.ready().await?["documents"] == count);
+        ensure!(stage.pushed_but_not_built().await?["documents"] == count);
         Ok(())
     };
     eventually("each object has a document", async || has_documents(6).await).await?;

@@ -86,7 +86,7 @@ async fn f50_a_document_whose_object_was_never_seen_waits_for_an_applier() -> Re
     targets.patch("apps", &PatchParams::default(), &Patch::Merge(always)).await?;
     stage.put("pay", "three", "new").await?;
     stage.file_says(&format!("apps/{}/core/configmaps/three.yaml", stage.name("pay")), "level: new").await?;
-    stage.ready().await?;
+    stage.pushed_but_not_built().await?;
     ensure!(stage.origin.files()?["apps/settings.yaml"].contains("name: two"), "it is not an hour old");
     Ok(())
 }
@@ -102,7 +102,7 @@ async fn f50_watched_deletions_of_most_objects_are_a_conflict_until_the_objects_
         stage.put("pay", name, "info").await?;
     }
     eventually("each object has a document", async || {
-        ensure!(stage.ready().await?["documents"] == 6);
+        ensure!(stage.pushed_but_not_built().await?["documents"] == 6);
         Ok(())
     })
     .await?;
@@ -127,7 +127,7 @@ async fn f50_watched_deletions_of_most_objects_are_a_conflict_until_the_objects_
     for name in names {
         stage.put("pay", name, "info").await?;
     }
-    stage.ready().await?;
+    stage.pushed_but_not_built().await?;
     ensure!(stage.origin.tip()? == tip, "{:?}", stage.origin.log()?);
     Ok(())
 }

@@ -232,7 +232,9 @@ async fn f51_too_many_pending_changes_are_replaced_by_a_resync() -> Result<()> {
     stage.arrived(&origin).await?;
     ensure!(stage.recorder.resyncs().contains(&"too many changes were pending"), "{:?}", stage.recorder.resyncs());
     stage
-        .report("everything is written", |report| report.synced.reason.as_str() == "Pushed" && report.documents == 102)
+        .report("everything is written", |report| {
+            report.synced.reason.as_str() == "NotBuilt" && report.documents == 102
+        })
         .await?;
     stage.stop().await
 }
@@ -260,7 +262,9 @@ async fn f51_too_many_changes_during_an_outage_are_replaced_by_a_resync() -> Res
     origin.refuse_pushes(None)?;
     stage.arrived(&origin).await?;
     stage
-        .report("everything is written", |report| report.synced.reason.as_str() == "Pushed" && report.documents == 101)
+        .report("everything is written", |report| {
+            report.synced.reason.as_str() == "NotBuilt" && report.documents == 101
+        })
         .await?;
     stage.stop().await
 }
@@ -271,7 +275,9 @@ async fn f50_after_dropped_changes_a_deletion_waits_for_the_lists_of_the_other_k
     let live = Live::with(&[("one", "info"), ("two", "info")]);
     let stage = Stage::start(local(&origin)?, &live, Wanted { pending_bytes: 10_000, ..Wanted::default() }).await?;
     stage.worker.send(list_of_accounts(&["a", "b", "c", "d"])).await?;
-    stage.report("all are pushed", |report| report.synced.reason.as_str() == "Pushed" && report.documents == 6).await?;
+    stage
+        .report("all are pushed", |report| report.synced.reason.as_str() == "NotBuilt" && report.documents == 6)
+        .await?;
 
     // This change alone is too large for the queue. The fixture then lists only the ConfigMaps again.
     live.delete("two");
