@@ -330,8 +330,9 @@ impl Merge<'_> {
                 let would_restore =
                     now.git == ABSENT && (is_conflict || !before.is_equal) && self.writers.has_applied(&self.path);
                 let is_removed_by_commit = live.is_none() && self.before.withdrawn.contains(&now.path);
-                // `keeps_live` lets a person's change win, and not one that can be an applier's.
-                let wins = !is_conflict || (self.keeps_live && writer == Writer::Person);
+                // `keeps_live` lets only a person's change win. A missing field shows one only if it was seen to go.
+                let shows_person = writer == Writer::Person && (live.is_some() || before.live != UNKNOWN);
+                let wins = !is_conflict || (self.keeps_live && shows_person);
                 if !would_restore && !is_removed_by_commit && wins {
                     self.found.is_changed = true;
                     self.found.overwrites |= is_conflict;
