@@ -1,7 +1,7 @@
 //! Measures the time and memory of a scan, compared with only parsing the same files strictly.
 //!
 //! `cargo bench --bench folders`, with `-- --quick` for a tenth of the sizes, or with `-- --corpus DIR` for real
-//! repositories.
+//! repositories. `-- --plain DIR` counts the folders in them that a target accepts with its default settings.
 
 #![allow(
     clippy::unwrap_used,
@@ -135,6 +135,9 @@ fn peak<T>(what: impl FnOnce() -> T) -> (f64, T) {
 fn main() {
     if let Some(directory) = std::env::args().skip_while(|argument| argument != "--corpus").nth(1) {
         return corpus::measure(directory.as_ref());
+    }
+    if let Some(directory) = std::env::args().skip_while(|argument| argument != "--plain").nth(1) {
+        return corpus::count_plain_folders(directory.as_ref());
     }
     let quick = std::env::args().any(|argument| argument == "--quick");
     let documents = if quick { 1_000 } else { 10_000 };

@@ -7,7 +7,7 @@
 use std::{
     collections::{BTreeMap, HashSet},
     fs,
-    path::Path,
+    path::{Path, PathBuf},
     process::Command,
     sync::Arc,
 };
@@ -16,8 +16,9 @@ use nsclass_manifests::{
     folder::{Folder, Options},
     judge::{judge, judge_overlay},
     kinds::KindTable,
+    kustomization::FILE_NAMES,
     limits::Limits,
-    overlay::{Kustomize, Overlay, Repository},
+    overlay::{Kustomize, Overlay, PatchingKustomizations, Repository},
     path::FolderPath,
     plan::{Change, FileChange, Policy, plan},
     scan::scan,
@@ -91,6 +92,37 @@ pub(crate) fn measure(corpus: &Path) {
     println!("figure folders.renders_equal {:.4} share", share(counts.equal, counts.compared));
     println!("figure folders.one_hunk {:.3} share", share(counts.one_hunk, counts.accepted));
     println!("figure folders.untouched_changes {:.4} share", share(counts.changed, counts.objects));
+}
+
+/// Counts the directories with a kustomization that are valid by themselves, and those of them that nobody patches.
+pub(crate) fn count_plain_folders(corpus: &Path) {
+    let mut folders = 0;
+    let mut valid = 0;
+    let mut accepted = 0;
+    for root in directories_in(corpus) {
+        let patching = PatchingKustomizations::scan(&DirSource::open(&root).unwrap(), &Limits::default());
+        let mut pending = vec![root.clone()];
+        while let Some(directory) = pending.pop() {
+            pending.extend(directories_in(&directory));
+            if !FILE_NAMES.iter().any(|name| directory.join(name).is_file()) {
+                continue;
+            }
+
+            folders += 1;
+            if strict(&directory).is_ok() {
+                let path = FolderPath::new(directory.strip_prefix(&root).unwrap().to_str().unwrap()).unwrap();
+                valid += 1;
+                accepted += usize::from(patching.refusal(&path).is_none());
+            }
+        }
+    }
+    println!("{folders} folders, {valid} valid by themselves, {accepted} of those not patched from outside");
+    println!("figure folders.accepted {:.3} share", share(accepted, folders));
+}
+
+fn directories_in(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).unwrap().map(Result::unwrap);
+    entries.filter(|entry| entry.file_type().unwrap().is_dir()).map(|entry| entry.path()).collect()
 }
 
 #[allow(clippy::cast_precision_loss, reason = "sizes far below 2^52")]
