@@ -1,11 +1,6 @@
 //! One run: its client, the names and manifests of its objects, and which of them were created.
 
-use std::{
-    cell::Cell,
-    collections::hash_map::RandomState,
-    hash::{BuildHasher, Hasher},
-    time::Duration,
-};
+use std::{cell::Cell, time::Duration};
 
 use anyhow::Result;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
@@ -122,6 +117,5 @@ pub(super) fn patching() -> PatchParams {
 /// Five random letters and digits, without those that look alike.
 fn suffix() -> String {
     const LETTERS: &[u8; 32] = b"abcdefghijkmnpqrstuvwxyz23456789";
-    let random = RandomState::new().build_hasher().finish().to_be_bytes();
-    random.iter().take(5).map(|byte| char::from(LETTERS[usize::from(byte % 32)])).collect()
+    (0..5).filter_map(|_| fastrand::choice(LETTERS)).copied().map(char::from).collect()
 }
