@@ -3,7 +3,7 @@
 //! - The **leader** is the one replica that writes ([`leader`]).
 //! - The **state** is what the watches have seen. Every replica keeps it, so that a standby can take over
 //!   ([`context`]).
-//! - A **queue** has the names of the namespaces or classes that need work ([`queue`]).
+//! - A **queue** has the names of the namespaces or classes that need work ([`state::queue`]).
 //! - A **reconcile** reads the state, lets `nsclass_shared` decide, and sends the requests.
 //!
 //! ```text

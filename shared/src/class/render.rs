@@ -88,7 +88,7 @@ pub struct RenderedObject {
     pub manifest: Value,
     /// The object that it copies.
     pub source: Option<Source>,
-    /// The content of that object, after [`Rendered::copy`].
+    /// The content of that object, after [`RenderedItems::copy`].
     pub content: Option<Arc<Content>>,
 }
 
@@ -115,7 +115,7 @@ impl CompiledClass<'_> {
     /// the values of the previous rendering, if there was one.
     ///
     /// `policy` says which objects may be in other namespaces. Its denials are checked afterwards
-    /// ([`Rendered::denials`]).
+    /// ([`RenderedItems::denials`]).
     pub fn render_under(
         &self,
         policy: &Policy,
