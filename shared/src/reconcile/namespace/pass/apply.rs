@@ -184,7 +184,8 @@ fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal
         // a pass decides whether a removal is large enough to be rate-limited.
         let is_ours = reason == Reason::AdmissionChanged || (findings.was_ours && !has_uid);
         // After `ApplyFailed`, the apply can have succeeded nevertheless.
-        let may_have_changed = findings.was_reduced || (reason == Reason::ApplyFailed && has_uid);
+        let may_have_changed =
+            findings.was_reduced || (reason == Reason::ApplyFailed && has_uid && findings.was_write_sent);
         if is_ours && let Some(uid) = findings.updated_uid {
             record.state = State::Unverified { uid };
         } else if is_ours || may_have_changed {

@@ -65,6 +65,8 @@ pub(super) struct Findings {
     pub(super) was_reduced: bool,
     /// The object was deleted, so that it can be created again.
     pub(super) was_deleted: bool,
+    /// Whether a write was sent, and not only reads and dry runs.
+    pub(super) was_write_sent: bool,
     /// The UID for which an update was sent.
     pub(super) updated_uid: Option<String>,
     /// For a role binding: the subjects that keep a role which the manifest does not give them. `None` if these
@@ -573,6 +575,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
             None if self.is_taking_over => Purpose::Adopt,
             None => Purpose::Converge,
         };
+        self.findings.was_write_sent = true;
         self.pass.write(purpose, self.desired.settings.drift, step).await
     }
 
