@@ -8,6 +8,7 @@ mod handover;
 use std::fmt;
 
 use nsclass_manifests::appliers::{ARGO_CD, FLUX, FLUX_HELM, HELM, Tool};
+use nsclass_shared::reconcile::namespace::adoption::{ARGO_CD_PROTECTIONS, FLUX_PROTECTIONS};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -63,17 +64,10 @@ impl Applier {
     /// the object.
     pub(crate) fn protections(self) -> &'static [(&'static str, &'static str)] {
         match self {
-            Self::Flux => &[("kustomize.toolkit.fluxcd.io/prune", "disabled")],
-            Self::ArgoCd => &[
-                ("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
-                ("argocd.argoproj.io/compare-options", "IgnoreExtraneous"),
-            ],
+            Self::Flux => &FLUX_PROTECTIONS,
+            Self::ArgoCd => &ARGO_CD_PROTECTIONS,
             Self::Helm => &[],
         }
-    }
-
-    pub(crate) fn is_protection(key: &str, value: &Value) -> bool {
-        Self::ALL.into_iter().flat_map(Self::protections).any(|protection| protection.0 == key && value == protection.1)
     }
 }
 

@@ -8,8 +8,8 @@ kind: NamespaceClass
 metadata:
   name: shared-services
 spec:
-  # These namespaces already had such objects before the class. Adopt takes them over instead of reporting NotOwned.
-  adoption: Adopt
+  # These namespaces already had such objects before the class. Those that are as their item says are taken over.
+  adoption: IfEqual
   resources:
     - apiVersion: v1
       kind: ServiceAccount

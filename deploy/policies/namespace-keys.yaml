@@ -130,7 +130,7 @@ spec:
     expression: >-
       (variables.changedLabels + variables.changedAnnotations).filter(k, k.startsWith('claims.nsclass.io/') ||
       k in ['nsclass.io/budget', 'nsclass.io/home', 'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys',
-      'nsclass.io/kept', 'nsclass.io/known-ttls', 'nsclass.io/usage'] ||
+      'nsclass.io/kept', 'nsclass.io/known-ttls', 'nsclass.io/known-uid', 'nsclass.io/usage'] ||
       ((k == 'nsclass.io/suspend' || k in variables.scopeLabels) && variables.isOfClaims))
   - name: budget
     expression: "variables.annotations[?'nsclass.io/budget'].orValue('').split(',', 33).map(it, it.split('=', 3).map(part, part.trim()))"

@@ -113,6 +113,8 @@ pub(crate) const RENEWAL_ANNOTATION: &str = "nsclass.io/renewal";
 /// Annotation on a claimed namespace: the last ttl that it got from its claim, a comma, and the ttl that set the
 /// expiry.
 pub(crate) const TTLS_ANNOTATION: &str = "nsclass.io/known-ttls";
+/// Annotation on a namespace with a ttl: its UID. A restored namespace has that of an earlier one.
+pub(crate) const KNOWN_UID_ANNOTATION: &str = "nsclass.io/known-uid";
 /// Annotation on a claimed namespace and on its claim: an admin has removed the ttl, and keeps it for good.
 pub const KEPT_ANNOTATION: &str = "nsclass.io/kept";
 /// Annotation on a claim: when it expired, a space, and its `renewal` then. A restore keeps it, unlike the status.

@@ -7,7 +7,7 @@ mod hint;
 mod remark;
 mod vocabulary;
 
-pub(crate) use by_kind::{REFUSED_REPAIR, UNDO_IN_THE_OBJECT};
+pub(crate) use by_kind::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_KEY, UNDO_IN_THE_OBJECT};
 pub use hint::Hint;
 pub use remark::Remark;
 pub use vocabulary::vocabulary;
@@ -133,7 +133,10 @@ impl Reason {
                 "check the spelling in nsclass.io/from, or create that object; it is copied as soon as it exists"
             }
             Self::Drifted => "stop the other client, undo its change, or set drift: Ignore on the class",
-            Self::NotOwned => "rename the item, or set adoption: Adopt on the class",
+            Self::NotOwned => {
+                "rename the item, or let the class take the object over: with adoption: IfEqual if it is as the item says, \
+                 or with adoption: Adopt, which overwrites it"
+            }
             Self::Unrecorded => {
                 "add the object to the class, or keep it by removing its labels and annotations under nsclass.io/"
             }

@@ -111,7 +111,7 @@ pub(crate) struct Plan {
     /// The new class of that namespace; an empty text for none
     #[arg(long, value_name = "CLASS", requires = "namespace", value_parser = words::class)]
     class: Option<String>,
-    /// Show the existing objects that the classes take over with `adoption: Adopt`; without -f, those of all classes
+    /// Show the existing objects that the classes take over, assuming `adoption: Adopt` where it is not set; without -f, those of all classes
     #[arg(long)]
     adopt: bool,
     /// Also send the changes to the API server as dry runs: for one namespace of each group, or for all

@@ -196,10 +196,10 @@ impl<'a> Simulation<'a> {
         self.stored.as_ref().and_then(|binding| binding.status.as_ref()).is_some_and(|status| status.is_failing(object))
     }
 
-    /// Whether the write of this object would also take over an object that exists already.
+    /// Whether the write of this object could also take over an object that exists already.
     pub(crate) fn creates_or_adopts(&self, object: &ObjectIdentity) -> bool {
         matches!(self.changes.get(object), Some(Change::Created(_)))
-            && self.desired(object).is_some_and(|desired| desired.settings.adoption == Adoption::Adopt)
+            && self.desired(object).is_some_and(|desired| desired.settings.adoption != Adoption::Refuse)
     }
 
     /// The namespace at the end.
@@ -239,6 +239,7 @@ impl<'a> Simulation<'a> {
                 Outcome::Read(live.map(Box::new))
             }
             Step::Inspect { object, .. } => self.recorded(&object.identity).map_or(Outcome::Read(None), differs),
+            Step::TryAdoption { object, .. } => foreign(object).map_or(Outcome::Read(None), Existing::tried_adoption),
             Step::Apply { object, precondition: Precondition::Absent, .. } if foreign(object).is_some() => {
                 Outcome::PreconditionFailed
             }

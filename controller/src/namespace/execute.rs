@@ -84,6 +84,9 @@ async fn send(context: &Context, name: &str, step: &Step, cause: Cause<'_>) -> O
         Step::Inspect { object, manifest, exact, marks } => {
             content::inspect(context, name, object, manifest, *exact, *marks).await
         }
+        Step::TryAdoption { object, manifest, exact } => {
+            content::try_adoption(context, name, object, manifest, *exact).await
+        }
         Step::Apply { object, manifest, precondition, force } => {
             apply::apply(context, log, object, manifest, precondition, *force).await
         }

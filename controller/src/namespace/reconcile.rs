@@ -377,7 +377,10 @@ fn retry(context: &Context, name: &str, why: &str) {
     context.namespace_queue.add_at(name, Instant::now() + pause);
 }
 
-/// Logs removed inventory entries, and counts repairs. If another instance manages the namespace, logs a
+/// The reason of the event for a Secret or `ConfigMap` that stays although its class no longer has it.
+const DATA_LEFT_BEHIND: &str = "DataLeftBehind";
+
+/// Logs removed inventory entries, reports data that stays, and counts repairs. If another instance manages the namespace, logs a
 /// warning and enqueues the class to update its status.
 fn report_changes(context: &Context, name: &str, pass: &Progress, report: &Report) {
     if let Intent::OtherInstance(instance) = pass.intent() {
@@ -388,6 +391,14 @@ fn report_changes(context: &Context, name: &str, pass: &Progress, report: &Repor
     }
     for note in &report.notes {
         tracing::warn!(namespace = name, note, "removed an entry from the inventory");
+    }
+    for object in &report.kept_with_data {
+        let note = format!(
+            "{} is released and not deleted, because it holds data of others. Delete it when nobody needs that data. \
+             If its item returns, adoption: IfEqual takes it back",
+            object.readable()
+        );
+        context.events.warn_of_namespace(name, DATA_LEFT_BEHIND, &note);
     }
     let repairs = report.repairs.iter().filter(|repair| repair.done).count();
     context.metrics.repairs.inc_by(repairs as u64);

@@ -77,10 +77,14 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- end -}}
 
 {{- define "nsclass.refuse.certificates" -}}
+{{- $webhook := include "nsclass.webhookName" . -}}
 {{- with .Values.certificates -}}
 {{- if eq .source "Files" -}}
 {{- if not (and .files.secret (contains "-----BEGIN CERTIFICATE-----" (.files.caBundle | default ""))) -}}
 {{- fail "certificates: source is Files, which needs files.secret (the name of a Secret) and files.caBundle (certificates as PEM); set both" -}}
+{{- end -}}
+{{- if has .files.secret (list (printf "%s-tls" $webhook) (printf "%s-ca" $webhook)) -}}
+{{- fail (printf "certificates: files.secret is %s, which the other sources overwrite with their own key; copy the Secret to another name first, and set files.secret to that name" .files.secret) -}}
 {{- end -}}
 {{- else if or .files.secret .files.caBundle -}}
 {{- fail (printf "certificates: files is set and source is %s; set source to Files, or leave files empty" .source) -}}

@@ -128,6 +128,7 @@ pub(super) const LIST: &[Denied] = {
         Entry { kinds: NAMESPACE, map: ANNOTATIONS, key: "nsclass.io/selected" },
         Entry { kinds: NAMESPACE, map: ANNOTATIONS, key: "nsclass.io/renewal" },
         Entry { kinds: NAMESPACE, map: ANNOTATIONS, key: "nsclass.io/known-ttls" },
+        Entry { kinds: NAMESPACE, map: ANNOTATIONS, key: "nsclass.io/known-uid" },
         Entry { kinds: NAMESPACE, map: ANNOTATIONS, key: "nsclass.io/inherited-keys" },
         Entry { kinds: NAMESPACE, map: ANNOTATIONS, key: "nsclass.io/usage" },
     ]

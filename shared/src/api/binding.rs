@@ -358,6 +358,9 @@ pub struct InventoryEntry {
     /// The object existed in an earlier namespace with this name, so a backup may have brought it back.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub renewed: bool,
+    /// The object was there before its class, or may have been. It is released and not deleted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub found: bool,
     /// True for a grant that was withdrawn. It is removed without waiting.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub revoked: bool,

@@ -129,8 +129,9 @@ pub struct ClassSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace_selector: Option<LabelSelector>,
     /// What to do if an object with the name of an item already exists and is not from this class. `Refuse` leaves it
-    /// unchanged and reports `NotOwned`; the other items are still applied. `Adopt` takes it over, unless it belongs to
-    /// another namespace or another instance of the operator.
+    /// unchanged and reports `NotOwned`; the other items are still applied. `IfEqual` takes it over only if that changes
+    /// none of its fields, and later releases it instead of deleting it, unless it is a guardrail, a grant or a copy.
+    /// `Adopt` overwrites it. An object of another namespace or another instance of the operator is never taken over.
     #[serde(default)]
     pub adoption: Adoption,
     /// What to do when a user or another controller changes a field that this class sets. `Repair` restores it within
@@ -172,6 +173,8 @@ pub enum Adoption {
     /// Leave it unchanged and report `NotOwned`.
     #[default]
     Refuse,
+    /// Take it over only if that changes none of its fields.
+    IfEqual,
     /// Take it over, unless it belongs to another namespace or another instance of the operator.
     Adopt,
 }

@@ -7,6 +7,7 @@
 //! nsclass.io/expires-at: "2030-01-01T18:00:00Z"
 //! nsclass.io/renewal: run-7                      # the spec.renewal of the claim that set this time
 //! nsclass.io/known-ttls: 2h,8h                   # the ttl from the claim, and the ttl that set the expiry
+//! nsclass.io/known-uid: 5f0c…                    # its UID, which differs after a restore
 //! ```
 //!
 //! A team *renews* the namespace by changing `spec.renewal` of its claim. If an admin removes the ttl, the namespace is
@@ -21,7 +22,10 @@ use super::{Decision, Rules, SEPARATOR, class};
 use crate::{
     api::{NamespaceClaim, Ttl},
     catalog::class_of,
-    names::{EXPIRES_ANNOTATION, HOME_LABEL, KEPT_ANNOTATION, RENEWAL_ANNOTATION, TTL_ANNOTATION, TTLS_ANNOTATION},
+    names::{
+        EXPIRES_ANNOTATION, HOME_LABEL, KEPT_ANNOTATION, KNOWN_UID_ANNOTATION, RENEWAL_ANNOTATION, TTL_ANNOTATION,
+        TTLS_ANNOTATION,
+    },
     scope::WatchedNamespace,
 };
 
@@ -168,7 +172,7 @@ pub(super) fn expiry(
     let ttl = next_ttl(namespace, claim, rules).unwrap_or(life.ttl);
     let has_new_ttl = known_ttls(namespace).is_some_and(|[_, counted]| counted != Some(life.ttl));
 
-    let mut starts_now = has_new_ttl || life.expires.is_none();
+    let mut starts_now = has_new_ttl || life.expires.is_none_or(|expires| has_passed_in_backup(namespace, expires));
     let mut renewed_expiry = None;
     if let Some(claim) = claim
         && claim.spec.renewal != life.renewal
@@ -186,6 +190,13 @@ pub(super) fn expiry(
     let current_expiry = life.expires.or_else(|| announced_expiry(claim?));
     let restarted_expiry = starts_now.then(|| rules.now + ttl.duration());
     current_expiry.max(renewed_expiry).max(restarted_expiry)
+}
+
+/// Whether the time was over before a restore created the namespace. The team may have renewed it since the backup. Once
+/// the UID is noted, such a time is that of an admin.
+fn has_passed_in_backup(namespace: &WatchedNamespace, expires: Timestamp) -> bool {
+    namespace.creation_timestamp().is_some_and(|created| expires <= created.0)
+        && annotation(namespace, KNOWN_UID_ANNOTATION) != namespace.metadata.uid.as_deref()
 }
 
 /// The expiry in the status of a claim that has a namespace.
@@ -221,6 +232,9 @@ pub(super) fn upkeep(
         Some(ttl) => take_ttl(namespace, ttl),
         // The ttl of an admin must not look like that of the claim, also if the two are equal.
         None => note_ttls(namespace, [claimed_ttl.filter(|claimed_ttl| is_counted || *claimed_ttl != ttl), Some(ttl)]),
+    }
+    if let Some(uid) = namespace.uid() {
+        namespace.annotations_mut().insert(KNOWN_UID_ANNOTATION.to_owned(), uid);
     }
 
     if rules.now < expires_at {

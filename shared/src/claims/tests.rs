@@ -410,3 +410,24 @@ fn c117_a_stored_time_without_a_ttl_deletes_nothing() {
         assert!(is_kept(&home.members["blue--a"]));
     }
 }
+
+#[test]
+fn c117_a_time_that_has_passed_in_a_backup_starts_again_and_that_of_an_admin_deletes() {
+    let mut home = home("cpu=9", &["blue--a"]);
+    let create = |home: &mut Home, uid: &str, hours: i64| {
+        let metadata = &mut home.members.get_mut("blue--a").unwrap().metadata;
+        metadata.uid = Some(uid.to_owned());
+        metadata.creation_timestamp = Some(Time(Timestamp::from_second(hours * 3600).unwrap()));
+    };
+    settle(&mut home, &class(), 0);
+    create(&mut home, "first", 0);
+    settle(&mut home, &class(), 0);
+
+    create(&mut home, "restored", 48);
+    assert_eq!(push(&mut home, "2h", "", 48), "2h until 50: Creating");
+    assert_eq!(push(&mut home, "2h", "", 49), "2h until 50: Creating");
+
+    let past = json!({ "nsclass.io/expires-at": "1970-01-01T00:00:00Z" });
+    merge(home.members.get_mut("blue--a").unwrap().annotations_mut(), &past);
+    assert_eq!(decide(&home, &class(), "", 49).writes, [("blue--a".to_owned(), Write::Expire)]);
+}

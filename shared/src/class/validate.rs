@@ -31,7 +31,7 @@ impl ReadClass<'_> {
 fn locked_out(class: &ReadClass<'_>) -> Option<Finding> {
     let is_locked = |item: &CompiledItem<'_>| Rank::of(&item.gvk().group, &item.gvk().kind) != Rank::Plain;
     let locks = class.settings().drift == Drift::Repair && class.compiled.items().iter().any(is_locked);
-    (locks && class.settings().adoption == Adoption::Adopt).then(|| Finding {
+    (locks && class.settings().adoption != Adoption::Refuse).then(|| Finding {
         severity: Severity::Warning,
         ..Finding::of_class(
             Reason::NotOwned,

@@ -29,8 +29,15 @@ const REFUSED_REPAIRS: KindFamily = KindFamily("a repair that the API server ref
 pub(crate) const UNDO_IN_THE_OBJECT: &str =
     "undo that change in this one object; until then it gets no repair and no edit";
 
+/// The words by which a failure says that an edit would overwrite a team's key (class.md C34).
+pub(crate) const FILLED_FIRST: &str = "the class begins to set a key that has another value already:";
+const KEYS_FILLED_FIRST: KindFamily = KindFamily("a key that a team has filled first", |_| false);
+pub(crate) const REMOVE_THE_KEY: &str =
+    "remove that key from the object or from the item, or set adoption: Adopt on the class, which overwrites its value";
+
 /// The first row that fits counts.
-const REMEDIES: [(Reason, KindFamily, &str); 23] = [
+const REMEDIES: [(Reason, KindFamily, &str); 24] = [
+    (Reason::ApplyConflict, KEYS_FILLED_FIRST, REMOVE_THE_KEY),
     (Reason::Drifted, REFUSED_REPAIRS, UNDO_IN_THE_OBJECT),
     (Reason::ImmutableField, VOLUME_CLAIMS, GROWN),
     (Reason::InvalidManifest, VOLUME_CLAIMS, GROWN),
@@ -108,13 +115,15 @@ const REMEDIES: [(Reason, KindFamily, &str); 23] = [
     (
         Reason::NotOwned,
         CUSTOM,
-        "rename the item, or set adoption: Adopt on the class. You can also delete the existing object, but that can \
-         delete what it stands for, such as a database",
+        "rename the item, or let the class take the object over: with adoption: IfEqual if it is as the item says, or with \
+         adoption: Adopt, which overwrites it. You can also delete the existing object, but that can delete what it stands \
+         for, such as a database",
     ),
     (
         Reason::NotOwned,
         WITHOUT_DATA,
-        "rename the item, delete the existing object, or set adoption: Adopt on the class",
+        "rename the item, delete the existing object, or let the class take it over: with adoption: IfEqual if it is as the \
+         item says, or with adoption: Adopt, which overwrites it",
     ),
     (
         Reason::Unrecorded,

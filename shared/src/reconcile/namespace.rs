@@ -55,6 +55,7 @@ pub(crate) use input::{
     situation::edit::Undone,
 };
 pub use live::{
+    adoption,
     altered::{admission_changed, altered, lacking, opened},
     content, fields,
     host::with_fields,

@@ -68,7 +68,11 @@ impl Object {
     /// What a read of it returns.
     pub fn live(&self, identity: &ObjectIdentity) -> LiveObject {
         let metadata = ObjectMeta::deserialize(&self.json["metadata"]).unwrap();
-        let own = self.fields.map(|_| json!({ "f:spec": { "f:content": {} }, "f:rules": {} }));
+        let mut own = self.fields.map(|_| json!({ "f:spec": { "f:content": {} }, "f:rules": {} }));
+        // Others add no data here.
+        for key in self.json["data"].as_object().into_iter().flat_map(|data| data.keys()) {
+            own.get_or_insert_default()["f:data"][format!("f:{key}")] = json!({});
+        }
         LiveObject {
             uid: metadata.uid.unwrap(),
             labels: metadata.labels.unwrap_or_default(),

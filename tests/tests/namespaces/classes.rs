@@ -25,4 +25,5 @@ mod rest;
 mod selection;
 mod slow_kind;
 mod status;
+mod team_data;
 mod when;

@@ -235,11 +235,11 @@ impl Classes<'_> {
         class.item_for(object, &variables(namespace, class), &self.environment.settings.guarded)
     }
 
-    /// Whether the class of a [labelled](Self::labelled) namespace takes this object over if it exists.
+    /// Whether the class of a [labelled](Self::labelled) namespace can take this object over if it exists.
     pub(crate) fn adopts(&self, namespace: &WatchedNamespace, object: &ObjectIdentity) -> bool {
         let Some(class) = class_of(namespace) else { return false };
         let version = self.version(class, namespace, None);
-        self.item(&version, namespace, object).is_some_and(|item| item.settings().adoption == Adoption::Adopt)
+        self.item(&version, namespace, object).is_some_and(|item| item.settings().adoption != Adoption::Refuse)
     }
 
     /// Where the fields of an object come from.

@@ -19,7 +19,7 @@ use nsclass_shared::{
     class::rank::Rank,
     reason::Reason,
     reconcile::namespace::{
-        Inspected, ObjectRef, Outcome, Refusal, Write, admission_changed, altered,
+        Inspected, ObjectRef, Outcome, Refusal, Write, admission_changed, adoption, altered,
         content::content,
         fields::{changed_by, merge_patch},
         lacking, opened,
@@ -64,6 +64,39 @@ pub(super) async fn inspect(
         Err(outcome) => return outcome,
     };
     Outcome::Inspected(Box::new(Inspected { live: *stored.seen.live, difference }))
+}
+
+/// Reads an object of others, and finds the fields that its adoption would change.
+pub(super) async fn try_adoption(
+    context: &Context,
+    owner: &str,
+    object: &ObjectRef,
+    manifest: &Value,
+    exact: bool,
+) -> Outcome {
+    let stored = match read(context, owner, object).await {
+        Ok(stored) => stored,
+        Err(outcome) => return outcome,
+    };
+    let live = &stored.whole;
+
+    let mut patch = None;
+    if !adoption::is_evidently_equal(live, manifest) {
+        let before = adoption::before(live);
+        let dry_run = true;
+        let request = stored.write_request(object, manifest, exact, dry_run);
+        patch = match requests::send::<Value>(&context.client, request).await {
+            Ok(result) => merge_patch(&before, &adoption::after(live, &result)),
+            Err(error) => match api_errors::outcome(&error, Action::Update, &object.identity, &stored.resource) {
+                Outcome::Refused(Refusal { reason: Reason::ImmutableField, .. }) => {
+                    let wanted = adoption::after(live, manifest);
+                    lacking(&wanted, &before).or_else(|| merge_patch(&before, &wanted))
+                }
+                outcome => return outcome,
+            },
+        };
+    }
+    Outcome::Inspected(Box::new(Inspected { live: *stored.seen.live, difference: Ok(patch.as_ref().map(changed_by)) }))
 }
 
 /// The changed labels and annotations and the fields in `patch`, in the format of `managedFields`. Returns `None` if

@@ -17,7 +17,8 @@ pub(super) fn conceal(step: &Step, outcome: &mut Outcome) {
     if let Step::Apply { manifest, .. }
     | Step::Replace { manifest, .. }
     | Step::Patch { patch: manifest, .. }
-    | Step::Inspect { manifest, .. } = step
+    | Step::Inspect { manifest, .. }
+    | Step::TryAdoption { manifest, .. } = step
     {
         conceal_in(manifest, outcome);
     }

@@ -72,6 +72,7 @@ fn describe<'a>(step: &Step, purpose: Purpose<'a>) -> Option<(Change<'a>, &'stat
         Step::MarkProtected { protected: false, .. } => (Change::Updated, "removed the label nsclass.io/protected"),
         Step::Read(_)
         | Step::Inspect { .. }
+        | Step::TryAdoption { .. }
         | Step::AskPace { .. }
         | Step::WriteBinding(_)
         | Step::RecordSuccess(_)

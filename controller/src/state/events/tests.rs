@@ -18,6 +18,7 @@ fn rest() -> Report {
         lost: false,
         created: vec![],
         deleted: vec![],
+        kept_with_data: vec![],
         repairs: vec![],
         cleared: vec![],
     }

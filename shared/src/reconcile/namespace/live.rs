@@ -1,7 +1,9 @@
 //! Reads and compares the objects of the API server.
 
+pub mod adoption;
 pub(crate) mod altered;
 pub mod content;
+pub(crate) mod data;
 pub(crate) mod drift;
 pub mod fields;
 pub(crate) mod host;

@@ -42,17 +42,20 @@ use serde_json::{
     value::{RawValue, to_raw_value},
 };
 
-use super::{Cause, Outcome, Precondition, Purpose, Refusal};
+use super::{Cause, Outcome, Precondition, Purpose, Refusal, fields, live::data, marks};
 use crate::{
     api::Drift,
     class::rank::Rank,
     identity::ObjectIdentity,
     json::ApplyBody,
     names::{FIELD_MANAGER, RENDERED_ANNOTATION},
-    reason::Reason,
+    reason::{FILLED_FIRST, Reason},
 };
 use pull_secrets::has_pull_secrets;
 use transfer::{Forced, Transfer, ends_rolling_updates, our_fields, sets_replicas};
+
+/// The most keys in a message.
+const MAX_KEYS: usize = 3;
 
 /// The parameters and the body of a PATCH.
 type Request = (PatchParams, Patch<Box<RawValue>>);
@@ -133,7 +136,7 @@ impl<'a> Write<'a> {
     pub fn with_other_managers(mut self, version: Option<String>, may_have_written: bool, may_share: bool) -> Self {
         self.version = version;
         let others_matter = if self.force {
-            may_share || (may_have_written && self.cause.previous.is_some())
+            may_share || (may_have_written && (self.cause.previous.is_some() || self.cause.spares_others))
         } else {
             may_have_written || sets_replicas(self.manifest)
         };
@@ -165,6 +168,9 @@ impl<'a> Write<'a> {
         {
             return Err(Outcome::Refused(refusal));
         }
+        if self.cause.spares_others {
+            self.ensure_others_are_spared(live)?;
+        }
         self.needs_object = false;
         self.was_read = true;
         self.entries_before = live["metadata"]["managedFields"].clone();
@@ -172,7 +178,11 @@ impl<'a> Write<'a> {
         let mut body = body(self.object, self.manifest, live);
         pod_account::replace_old(self.object, &mut body, live, &our_fields(live));
         self.transfer = match self.cause.purpose {
-            Purpose::Converge if self.force => Transfer::for_edit(live, &body, self.previous_of(live)),
+            Purpose::Converge if self.force => {
+                // Without repairs, a changed value is a team's.
+                let previous = self.previous_of(live).filter(|previous| marks::is_repaired(previous));
+                Transfer::for_edit(live, &body, previous)
+            }
             Purpose::Converge => {
                 let after_conflict = self.retries.contains(&Retry::Conflict);
                 Transfer::for_edit_beside_others(live, &mut body, self.ignores(), after_conflict)
@@ -205,6 +215,21 @@ impl<'a> Write<'a> {
             Some(outcome) if is_same_again => Err(outcome),
             _ => Ok(()),
         }
+    }
+
+    /// Refuses an edit that would overwrite a key which a team has filled first. An adoption begins again if the object has
+    /// changed since it was compared.
+    fn ensure_others_are_spared(&self, live: &Value) -> Result<(), Outcome> {
+        if !self.is_edit() {
+            let has_changed = self.version.as_ref().is_some_and(|seen| live["metadata"]["resourceVersion"] != **seen);
+            return if has_changed { Err(Outcome::PreconditionFailed) } else { Ok(()) };
+        }
+
+        let Some(keys) = data::filled_first(live, self.manifest, self.previous_of(live), &our_fields(live)) else {
+            return Ok(());
+        };
+        let message = format!("{} {}", FILLED_FIRST, fields::paths(&keys, MAX_KEYS));
+        Err(Outcome::Refused(Refusal { reason: Reason::ApplyConflict, message }))
     }
 
     /// The next request that comes before the apply.
@@ -352,16 +377,18 @@ impl<'a> Write<'a> {
         self.transfer.warning()
     }
 
-    /// A key that a team has just applied as `stringData` causes no conflict, so only a precondition protects it.
+    /// Only a precondition protects a value that a team has just set, if that causes no conflict: because the apply is
+    /// forced, or because the team has applied `stringData`.
     fn required_version(&self) -> Option<&str> {
-        let is_unprotected = self.is_edit() && !self.force && self.object.group_kind().is("", "Secret");
+        let misses_string_data = self.is_edit() && !self.force && self.object.group_kind().is("", "Secret");
+        let is_unprotected = misses_string_data || (self.cause.spares_others && !self.is_creation());
         if is_unprotected { self.version.as_deref() } else { None }
     }
 
-    /// The previous manifest, if the object's own mark says that it has that one.
+    /// The manifest that the object has according to its own mark, if that is the previous one or already the new one.
     fn previous_of(&self, live: &Value) -> Option<&Value> {
         let mark = |object: &Value| object["metadata"]["annotations"][RENDERED_ANNOTATION].clone();
-        self.cause.previous.filter(|previous| mark(previous) == mark(live))
+        self.cause.previous.into_iter().chain([self.manifest]).find(|manifest| mark(manifest) == mark(live))
     }
 
     fn is_edit(&self) -> bool {

@@ -45,6 +45,16 @@ fn s36_a_selector_value_that_no_label_can_have_is_refused() {
 }
 
 #[test]
+fn bad13_the_secret_of_an_admin_cannot_have_a_name_that_the_controller_writes() {
+    for name in ["nsclass-webhook-tls", "nsclass-webhook-ca"] {
+        let secret = format!("certificates.files.secret={name:?}");
+        let bundle = "certificates.files.caBundle=\"-----BEGIN CERTIFICATE-----\"";
+        let message = refused(&["certificates.source=\"Files\"", &secret, bundle]);
+        assert!(message.contains(name) && message.contains("copy the Secret to another name first"), "{message}");
+    }
+}
+
+#[test]
 fn bad13_contradictory_values_are_refused_with_a_remedy() {
     insta::assert_snapshot!(refused(&["webhook.replicas=0"]), @"webhook: replicas is 0 and failurePolicy is Fail, so classes could not be written; run at least one replica, or set failurePolicy to Ignore");
     insta::assert_snapshot!(refused(&["leaderElection.renewDeadlineSeconds=15"]), @"leaderElection: renewDeadlineSeconds is 15 and leaseDurationSeconds is 15; the deadline must be shorter, or two replicas could lead at once");

@@ -7,7 +7,7 @@ use nsclass_shared::{
     identity::ObjectIdentity,
     names::{DOMAIN, FINALIZER, KEYS_ANNOTATION, PROTECTED_LABEL},
     reason::Reason,
-    reconcile::namespace::{Inspected, Outcome, Precondition, Refusal, Step},
+    reconcile::namespace::{Inspected, Outcome, Precondition, Refusal, Step, content::content},
 };
 use serde_json::{Value, json};
 
@@ -70,6 +70,11 @@ impl Server {
                 let Some(there) = self.objects.get(&object.identity) else { return Outcome::Read(None) };
                 let differs = there.with(manifest) != there.json || (*exact && there.extended.is_some());
                 let difference = Ok(differs.then(|| json!({ "f:spec": {} })));
+                Outcome::Inspected(Inspected { live: there.live(&object.identity), difference }.into())
+            }
+            Step::TryAdoption { object, manifest, .. } => {
+                let Some(there) = self.objects.get(&object.identity) else { return Outcome::Read(None) };
+                let difference = Ok((content(&there.json) != content(manifest)).then(|| json!({ "f:spec": {} })));
                 Outcome::Inspected(Inspected { live: there.live(&object.identity), difference }.into())
             }
             Step::Apply { object, manifest, precondition, .. } => self.apply(&object.identity, manifest, precondition),

@@ -1,7 +1,8 @@
 //! The law of writes, on the real API server. After any past, under each setting of `drift`, whatever a team and
 //! the class then do, and with any fault before the last edit or undo:
 //!
-//! - **Kept:** the object has its UID, and a team's value stays unless C34, C148 or C149 gives it to the class.
+//! - **Kept:** the object has its UID, and a team's value stays unless C34, C148 or C149 gives it to the class. A key of a
+//!   Secret or `ConfigMap` that the team has filled first stays under `Repair` too.
 //! - **Arrived:** the other fields of the item are as in a new namespace, or the binding or an event names the object.
 //! - **Predicted:** before each edit, `nsclass plan --check=all` says whether it is refused, whether the object is recreated,
 //!   and which value of a team's it overwrites or removes. Only a recreation that it has named is an exception to Kept.
@@ -315,7 +316,9 @@ impl Fleet<'_> {
 
     fn spec(&self, class: &Class) -> Value {
         let items = self.kinds.iter().zip(&class.versions).map(|(kind, versions)| kind.manifest(&versions[self.edits]));
-        json!({ "adoption": "Adopt", "drift": class.drift, "resources": items.collect::<Vec<_>>() })
+        // Each adoption is over before the first edit.
+        let adoption = if self.edits == 0 { "Adopt" } else { "Refuse" };
+        json!({ "adoption": adoption, "drift": class.drift, "resources": items.collect::<Vec<_>>() })
     }
 
     /// Makes up to two changes in each object.

@@ -176,6 +176,10 @@ impl Story<'_> {
             _ if self.kind.name() == "Pool" && made.change.scales && !since[0].contains_key(path) => {
                 since.iter().any(|item| item.contains_key(path))
             }
+            // C34: a key that the team has filled first is the class's only if the item has the same value.
+            Drift::Repair if self.is_filled_first(made, path) => {
+                since.iter().any(|item| item.get(path) == made.change.sets.get(path))
+            }
             // C34 and C149: a field of the item, or what displaces one.
             Drift::Repair => since.iter().any(|item| {
                 item.contains_key(path) || made.change.place.as_ref().is_some_and(|place| has(item, place))
@@ -186,6 +190,11 @@ impl Story<'_> {
             Drift::Ignore => false,
         };
         is_claimed || wholes_around(path).any(|whole| self.goes_with_all_in_it(whole))
+    }
+
+    /// Whether it is a key of a Secret or `ConfigMap` that no item had set when the team did.
+    fn is_filled_first(&self, made: &Made, path: &str) -> bool {
+        is_within(path, "data") && self.versions[..=made.edits].iter().all(|item| !item.contains_key(path))
     }
 
     /// C148: whether an edit has dropped this element or probe, and it was the class's.
@@ -238,10 +247,15 @@ impl Story<'_> {
     }
 
     /// Whether it is enough that the binding or an event names the object. Under `Repair`, that needs a cause: a change
-    /// that is not valid beside the item, or a manager that keeps its fields (C148).
+    /// that is not valid beside the item, a manager that keeps its fields (C148), or a key that the team had first (C34).
     pub(super) fn may_be_reported(&self) -> bool {
         let is_cause = |made: &Made| made.change.can_block || made.change.scales || made.manager.ends_with("-tool");
-        self.drift != Drift::Repair || self.team.iter().any(is_cause)
+        let had_key_first = |made: &Made| {
+            let is_contested = |path: &String| self.versions[made.edits..].iter().any(|item| item.contains_key(path));
+            let is_new = |path: &String| is_within(path, "data") && !self.versions[made.edits].contains_key(path);
+            made.change.sets.keys().any(|path| is_new(path) && is_contested(path))
+        };
+        self.drift != Drift::Repair || self.team.iter().any(|made| is_cause(made) || had_key_first(made))
     }
 }
 

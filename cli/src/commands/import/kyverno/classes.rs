@@ -102,7 +102,7 @@ pub(super) fn write(name: &str, rules: &[Imported]) -> Vec<String> {
     let synchronized: Vec<&Imported> = rules.iter().filter(|rule| rule.synchronize).collect();
     let created_once: Vec<&Imported> = rules.iter().filter(|rule| !rule.synchronize).collect();
 
-    let settings = |drift: &str| json!({ "adoption": "Adopt", "drift": drift, "onDelete": "Orphan" });
+    let settings = |drift: &str| json!({ "adoption": "IfEqual", "drift": drift, "onDelete": "Orphan" });
     let mut main_settings = settings(if synchronized.is_empty() { "Ignore" } else { "Repair" });
     main_settings["namespaceSelector"] = json!(class_selector);
 

@@ -69,7 +69,7 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     metadata:
       name: team
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Repair
       namespaceSelector:
         matchExpressions:
@@ -95,7 +95,7 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     metadata:
       name: team
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Ignore
       namespaceSelector:
         matchExpressions:
@@ -129,7 +129,7 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     metadata:
       name: team
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Repair
       namespaceSelector:
         matchExpressions:
@@ -169,7 +169,7 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     metadata:
       name: team
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Repair
       namespaceSelector:
         matchExpressions:
@@ -192,7 +192,7 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     metadata:
       name: team
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Repair
       namespaceSelector:
         matchExpressions:
@@ -217,7 +217,7 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     metadata:
       name: team
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Repair
       namespaceSelector:
         matchExpressions:
@@ -251,7 +251,7 @@ fn c90_guarded_keys_make_more_rules_possible() {
     metadata:
       name: team
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Ignore
       namespaceSelector:
         matchExpressions:
@@ -316,7 +316,7 @@ fn c90_a_namespace_has_one_class_for_all_policies() {
     metadata:
       name: team-once
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Ignore
       onDelete: Orphan
       resources:
@@ -335,7 +335,7 @@ fn c90_a_namespace_has_one_class_for_all_policies() {
     metadata:
       name: team
     spec:
-      adoption: Adopt
+      adoption: IfEqual
       drift: Repair
       includes:
       - team-once

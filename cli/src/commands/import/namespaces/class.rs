@@ -171,7 +171,7 @@ pub(super) fn about_patches() -> String {
 impl Class {
     pub(super) fn new(name: &str, items: &[Item<'_>], places: &[&Place]) -> Result<Self> {
         let mut text = format!(
-            "apiVersion: nsclass.io/v1alpha1\nkind: NamespaceClass\nmetadata: {{ name: {} }}\nspec:\n  adoption: Adopt\n  \
+            "apiVersion: nsclass.io/v1alpha1\nkind: NamespaceClass\nmetadata: {{ name: {} }}\nspec:\n  adoption: IfEqual\n  \
              # The objects stay when a namespace leaves the class. When you have moved for good, set Refuse above and Delete here.\n  \
              onDelete: Orphan",
             flow(&json!(name))

@@ -153,7 +153,7 @@ fn enforces(
     let version = classes.version(class, &namespace, binding);
     let Some(item) = classes.item(&version, &namespace, object) else { return false };
 
-    item.settings().adoption == Adoption::Adopt
+    item.settings().adoption != Adoption::Refuse
         && item.settings().drift == Drift::Repair
         && classes.is_in_scope(&namespace)
         && suspension(&classes.catalog, &namespace, binding).is_none()

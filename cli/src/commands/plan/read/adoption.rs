@@ -113,7 +113,7 @@ fn adopting_objects(classes: &Classes<'_>, namespace: &WatchedNamespace) -> Obje
     let Some(name) = class_of(namespace) else { return Objects::new() };
     let version = classes.version(name, namespace, None);
     let Some(class) = version.class() else { return Objects::new() };
-    if class.items().iter().all(|item| item.settings().adoption != Adoption::Adopt) {
+    if class.items().iter().all(|item| item.settings().adoption == Adoption::Refuse) {
         return Objects::new();
     }
 

@@ -32,7 +32,7 @@ pub(crate) async fn read(request: &Request<'_>, files: &Files, reader: &mut Read
         if !refusing.is_empty() {
             let classes = refusing.join(", ");
             reader.notes.push(format!(
-                "this plan assumes adoption: Adopt on {classes}; set that only where it takes something over"
+                "this plan assumes adoption: Adopt on {classes}; if no field changes, set adoption: IfEqual instead"
             ));
         }
     }
@@ -68,15 +68,14 @@ pub(crate) async fn read(request: &Request<'_>, files: &Files, reader: &mut Read
     })
 }
 
-/// Sets `adoption: Adopt` on all classes, and returns the names of the classes that did not have this setting.
+/// Sets `adoption: Adopt` on the classes that take nothing over, and returns their names.
 fn set_adoption(classes: &mut BTreeMap<String, DynamicObject>) -> Vec<String> {
     let mut refusing = Vec::new();
     for (name, class) in classes {
-        if class.data["spec"]["adoption"] != "Adopt" {
-            refusing.push(name.clone());
-        }
-        if let Some(spec) = class.data.get_mut("spec").and_then(Value::as_object_mut) {
+        let Some(spec) = class.data.get_mut("spec").and_then(Value::as_object_mut) else { continue };
+        if spec.get("adoption").is_none_or(|adoption| adoption.is_null() || adoption == "Refuse") {
             spec.insert("adoption".to_owned(), json!("Adopt"));
+            refusing.push(name.clone());
         }
     }
     refusing

@@ -4,7 +4,7 @@
 //! does not manage yet. The tool that has applied the object so far, such as Flux or Helm, may still delete it. The
 //! **handover** lists the steps that prevent this, and the plan prints them as warnings.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
@@ -15,9 +15,9 @@ use kube::{
 use nsclass_shared::{
     api::Drift,
     api_error::Action,
-    names::DOMAIN,
     reconcile::namespace::{
-        ClassState, Desired, ObjectRef, Observed, Outcome, Write, content::content, fields::merge_patch,
+        ClassState, Desired, ObjectRef, Observed, Outcome, Write, adoption,
+        fields::{changed_by, merge_patch},
     },
     scope::WatchedNamespace,
 };
@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 
 use super::{dry_runs::Server, writes::outcome};
 use crate::{
-    applier::{Applier, Handover},
+    applier::Handover,
     cluster::{CHECKED_AT_ONCE, with_managers},
     commands::plan::{
         change::{Cluster, Edit},
@@ -131,7 +131,8 @@ impl Server {
             let item_metadata = &desired.manifest["metadata"];
             adoptions.handover.add(&object.identity, &json!(stored.metadata), item_metadata, &assumed_tools);
             if !is_managed {
-                let existing = preview_adoption(&api, &resource, desired, &stored).await;
+                let exact = desired.exact && desired.settings.drift == Drift::Repair;
+                let existing = preview_adoption((&api, &resource), &object, &desired.manifest, exact, &stored).await;
                 adoptions.existing.insert(object.identity, existing);
             }
         }
@@ -143,80 +144,41 @@ fn reference_to(desired: &Desired) -> ObjectRef {
     ObjectRef { identity: desired.identity.clone(), version: desired.version.clone() }
 }
 
-/// Finds out what adoption would change in a stored object, or why the API server would refuse the change.
-async fn preview_adoption(
-    api: &Api<DynamicObject>,
-    resource: &ApiResource,
-    desired: &Desired,
+/// Finds out what adoption would change in a stored object, or why the API server would refuse the change. If `exact`, it
+/// removes the fields that the manifest lacks.
+pub(super) async fn preview_adoption(
+    (api, resource): (&Api<DynamicObject>, &ApiResource),
+    object: &ObjectRef,
+    manifest: &Value,
+    exact: bool,
     stored: &DynamicObject,
 ) -> Existing {
-    let before = comparable_fields(&json!(stored));
-    let mut manifest = comparable_fields(&desired.manifest);
-    remove_new_protections(&mut manifest, &before);
-
+    let identity = &object.identity;
+    let whole = json!(stored);
+    let before = adoption::before(&whole);
     let mut existing = Existing {
         live: live(&stored.metadata),
-        refused: None,
-        diff: Arc::default(),
-        fields: 0,
-        manifest: Topic::of(&desired.identity).map(|_| reduced(&desired.identity, &before)),
+        manifest: Topic::of(identity).map(|_| reduced(identity, &before)),
+        ..Existing::default()
     };
-    let has_same_content = content(&before) == content(&manifest);
-    if has_same_content && has_labels_and_annotations(&before, &manifest) {
+    if adoption::is_evidently_equal(&whole, manifest) {
         return existing;
     }
 
-    // The difference may consist only of defaults. The API server knows them, so send the operator's write as a dry
-    // run. An exact object may have no fields beyond its manifest. It gets a merge patch, which can remove such fields.
-    let is_exact = desired.exact && desired.settings.drift == Drift::Repair;
-    let (params, patch) = Write::correction(&desired.identity, &manifest, &json!(stored), is_exact);
-    match api.patch(&desired.identity.name, &PatchParams { dry_run: true, ..params }, &patch).await {
-        Ok(after) => {
-            let after = comparable_fields(&json!(after));
+    // The difference may consist only of defaults. The API server knows them, so send the operator's write as a dry run.
+    let (params, patch) = Write::correction(identity, &adoption::after(&whole, manifest), &whole, exact);
+    match api.patch(&identity.name, &PatchParams { dry_run: true, ..params }, &patch).await {
+        Ok(result) => {
+            let after = adoption::after(&whole, &json!(result));
             if let Some(changes) = merge_patch(&before, &after) {
                 existing.fields = count_fields(&changes);
+                existing.changed = Some(changed_by(&changes));
                 existing.diff = diff(before, after).into();
             }
         }
-        Err(error) => existing.refused = Some(outcome(&error, Action::Update, &reference_to(desired), resource)),
+        Err(error) => existing.refused = Some(outcome(&error, Action::Update, object, resource)),
     }
     existing
-}
-
-/// Removes the annotations that tell other tools not to prune the object, because adding them does not count as a
-/// change. An annotation stays if the stored object has its key already, because it may replace a value.
-fn remove_new_protections(manifest: &mut Value, stored: &Value) {
-    if let Some(annotations) = manifest.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut) {
-        let is_new = |key: &str| stored["metadata"]["annotations"][key].is_null();
-        annotations.retain(|key, value| !(is_new(key) && Applier::is_protection(key, value)));
-    }
-}
-
-/// Whether the stored object has every label and annotation of the manifest, with the same value.
-fn has_labels_and_annotations(stored: &Value, manifest: &Value) -> bool {
-    ["labels", "annotations"].iter().all(|field| {
-        let mut wanted = manifest["metadata"][field].as_object().into_iter().flatten();
-        wanted.all(|(key, value)| stored["metadata"][field].get(key) == Some(value))
-    })
-}
-
-/// The object without its status, and without metadata that the API server or the operator sets.
-fn comparable_fields(object: &Value) -> Value {
-    let mut comparable = content(object);
-    for field in ["apiVersion", "kind"] {
-        comparable[field] = object[field].clone();
-    }
-
-    comparable["metadata"] = json!({ "name": object["metadata"]["name"] });
-    for field in ["labels", "annotations"] {
-        for (key, value) in object["metadata"][field].as_object().into_iter().flatten() {
-            let is_operator_key = key.split_once('/').is_some_and(|(prefix, _)| prefix == DOMAIN);
-            if !is_operator_key {
-                comparable["metadata"][field][key] = value.clone();
-            }
-        }
-    }
-    comparable
 }
 
 /// The number of fields that a merge patch changes. A list counts as one field.

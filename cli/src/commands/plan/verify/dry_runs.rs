@@ -31,6 +31,7 @@ use nsclass_shared::{
 use serde_json::{Value, json};
 
 use super::{
+    adopt::preview_adoption,
     rights::Controller,
     writes::{self, outcome, refused},
 };
@@ -39,15 +40,15 @@ use crate::{
     commands::plan::{
         change::{Cluster, Edit},
         compare::namespace::is_always_replaced,
-        findings::effect::Effect,
+        findings::effect::{self, Effect},
         report::{self, Group, Report},
     },
     output::progress,
     preview::{
         classes::Classes,
-        existing::ExistingObjects,
+        existing::{Existing, ExistingObjects},
         live::live,
-        simulation::{Question, Simulation, differs},
+        simulation::{self, Question, Simulation, differs},
     },
 };
 
@@ -74,20 +75,33 @@ struct DryRuns {
     problems: Vec<String>,
     /// The objects that are deleted and created again.
     recreated: Vec<ObjectIdentity>,
+    /// The objects that are released, each with the reason. Without dry runs, some of them seem to be deleted.
+    released: Vec<(ObjectIdentity, &'static str)>,
     shared: SharedByObject,
 }
 
 type SharedByObject = BTreeMap<ObjectIdentity, writes::Findings>;
 
 impl DryRuns {
-    fn added_to(self, effect: &Effect, namespace: &WatchedNamespace) -> Effect {
-        let mut effect = Effect { problems: self.problems, ..effect.clone() };
+    /// Adds what holds for all namespaces with this effect. The same fields change there, so the same objects are recreated.
+    fn note_recreations(&self, effect: &mut Effect, namespace: &WatchedNamespace) {
         for change in &mut effect.changes {
             change.recreated = self.recreated.iter().any(|object| change.is_of(object, namespace));
             let shared = self.shared.iter().find(|(object, _)| change.is_of(object, namespace));
             change.possibly_recreated = change.may_be_recreated
                 && !change.recreated
                 && shared.is_some_and(|(object, shared)| shared.hides_a_removal && !object.group_kind().holds_data());
+        }
+    }
+
+    /// The effect in the namespace that was asked.
+    fn added_to(self, effect: &Effect, namespace: &WatchedNamespace) -> Effect {
+        let mut effect = Effect { problems: self.problems, ..effect.clone() };
+        for change in effect.changes.iter_mut().filter(|change| change.action == effect::Action::Delete) {
+            if let Some((_, reason)) = self.released.iter().find(|(object, _)| change.is_of(object, namespace)) {
+                change.action = effect::Action::Release;
+                change.reason = Some(reason);
+            }
         }
         effect
     }
@@ -200,16 +214,21 @@ fn split_groups(
         let mut by_effect: HashMap<Effect, Vec<String>> = HashMap::new();
         for name in names {
             let own_effect = match answers.remove(&name) {
-                Some(answer) => answer.added_to(&effect, namespaces[&name]),
+                Some(answer) => {
+                    answer.note_recreations(&mut effect, namespaces[&name]);
+                    answer.added_to(&effect, namespaces[&name])
+                }
                 None => effect.clone(),
             };
-            // The same fields change in the namespaces that were not asked, so the same objects are recreated.
-            effect.changes.clone_from(&own_effect.changes);
             by_effect.entry(own_effect).or_default().push(name);
         }
         report.groups.extend(by_effect.into_iter().map(|(effect, namespaces)| Group { namespaces, effect }));
     }
     report.sort();
+}
+
+fn is_copy(manifest: &Value) -> bool {
+    !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null()
 }
 
 impl Server {
@@ -241,15 +260,17 @@ impl Server {
                     Some(format!("a repair would fail: {message}"));
             }
         }
-        DryRuns { problems: simulation.problems(), recreated, shared: shared.into_inner() }
+
+        let is_released = |object: &_| simulation.changes.get(object) == Some(&simulation::Change::Released);
+        let released = simulation.decisions.iter().filter(|(object, _)| is_released(object));
+        let released = released.map(|(object, decision)| (object.clone(), decision.reason())).collect();
+        DryRuns { problems: simulation.problems(), recreated, released, shared: shared.into_inner() }
     }
 
     async fn answer(&self, step: &Step, cause: Cause<'_>, shared: &RefCell<SharedByObject>) -> Option<Outcome> {
         match step {
-            Step::Apply { object, manifest, precondition, .. }
-                if !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null() =>
-            {
-                self.apply_copy(object, precondition, shared).await
+            Step::Apply { object, manifest, precondition, .. } if is_copy(manifest) => {
+                self.apply_copy(object, precondition, cause, shared).await
             }
             Step::Apply { object, manifest, precondition, force } => {
                 let write = Write::new(&object.identity, manifest, precondition, *force, cause);
@@ -262,8 +283,24 @@ impl Server {
                 // The dry run of the write says so too, if the object is gone or may not be read.
                 _ => None,
             },
+            Step::TryAdoption { object, manifest, exact } => Some(self.try_adoption(object, manifest, *exact).await),
             Step::Patch { object, patch, .. } => Some(self.patch(object, patch).await),
             _ => None,
+        }
+    }
+
+    /// A copy counts as equal, because the data of its source is not read.
+    async fn try_adoption(&self, object: &ObjectRef, manifest: &Value, exact: bool) -> Outcome {
+        let (api, resource) = match self.api(object).await {
+            Ok(found) => found,
+            Err(outcome) => return outcome,
+        };
+        match with_managers(&self.client, &api, &object.identity.name).await {
+            Ok(stored) if is_copy(manifest) => {
+                Existing { live: live(&stored.metadata), ..Existing::default() }.tried_adoption()
+            }
+            Ok(stored) => preview_adoption((&api, &resource), object, manifest, exact, &stored).await.tried_adoption(),
+            Err(error) => outcome(&error, Action::Read, object, &resource),
         }
     }
 
@@ -297,11 +334,15 @@ impl Server {
         &self,
         object: &ObjectRef,
         precondition: &Precondition,
+        cause: Cause<'_>,
         shared: &RefCell<SharedByObject>,
     ) -> Option<Outcome> {
         let words = match self.read(object).await {
             Outcome::Read(Some(live)) if *precondition != Precondition::Uid(live.uid.clone()) => {
                 return Some(Outcome::PreconditionFailed);
+            }
+            Outcome::Read(Some(_)) if cause.spares_others => {
+                "it is not checked whether the object of others equals the copy"
             }
             Outcome::Read(Some(live)) if !live.labels.contains_key(MANAGED_LABEL) => {
                 "the copy overwrites an object of others"

@@ -45,6 +45,7 @@ fn report(cleared: &[&str], repaired: &[&str], failed: &[&str]) -> Report {
         lost: false,
         created: vec![],
         deleted: vec![],
+        kept_with_data: vec![],
         repairs: repaired.iter().chain(failed).map(repair).collect(),
         cleared: cleared.iter().map(|name| object(name)).collect(),
     }

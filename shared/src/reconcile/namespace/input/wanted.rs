@@ -154,14 +154,17 @@ impl<'a> Wanted<'a> {
         self.subject.has_suspects && self.requested.as_ref().is_some_and(|(_, version)| version.revision() != applied)
     }
 
-    /// The objects before such an edit.
-    fn previous_objects(&self, lookups: &Lookups<'_>) -> Vec<Desired> {
-        match (&self.own, self.target) {
-            (Some(own), Some(target)) if self.edit_may_meet_drift() => {
-                target.as_recorded(&own.class, lookups, self.settings)
-            }
-            _ => Vec::new(),
-        }
+    /// The objects before such an edit, or before one that changed keys of the namespace cause.
+    fn previous_objects(&self, observed: &Observed, lookups: &Lookups<'_>) -> Vec<Desired> {
+        let has_new_values =
+            || observed.rendering().zip(observed.status()).is_some_and(|(new, old)| new.values != old.values);
+        let previous = if self.edit_may_meet_drift() {
+            self.own.as_ref().map(|own| &*own.class)
+        } else {
+            self.class().filter(|_| self.subject.has_suspects && has_new_values())
+        };
+        let Some((class, target)) = previous.zip(self.target) else { return Vec::new() };
+        target.as_recorded(class, lookups, self.settings)
     }
 
     /// The class that is rendered.
@@ -241,10 +244,11 @@ impl<'a> Wanted<'a> {
             items: Items {
                 failed: managed.map(|managed| items::failed(managed, &keys.bad_values)).unwrap_or_default(),
                 left_their_list: leftovers.left_their_list,
+                sources: managed.map(items::sources).unwrap_or_default(),
             },
             elsewhere: managed.map(Elsewhere::of).unwrap_or_default(),
             edit: Edit {
-                previous: self.previous_objects(lookups),
+                previous: self.previous_objects(&observed, lookups),
                 ..Edit::of(catalog, self.requested.as_ref(), self.undone(lookups))
             },
             switch: Switch {

@@ -22,7 +22,7 @@ pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>, rank: Rank) -> Result
         let (result, findings) = object::apply(pass, desired).await?;
         note_drift(pass, desired, &result, &findings);
         match result {
-            Ok(Applied::Written { uid, fields }) => record_success(pass, desired, uid, fields),
+            Ok(Applied::Written { uid, fields }) => record_success(pass, desired, uid, fields, &findings),
             Ok(Applied::Unchanged | Applied::NotRepaired) => {}
             Err(refusal) => {
                 record_failure(pass, desired, refusal, findings);
@@ -159,10 +159,11 @@ fn was_applied_as(record: &ObjectRecord, object: &Desired) -> bool {
     record.state.hashes().is_some_and(|hashes| hashes.manifest == object.hash)
 }
 
-fn record_success<C>(pass: &mut Pass<'_, C>, desired: &Desired, uid: String, fields: String) {
+fn record_success<C>(pass: &mut Pass<'_, C>, desired: &Desired, uid: String, fields: String, findings: &Findings) {
     let Some(record) = pass.records.object_mut(&desired.identity) else { return };
     record.state = State::Applied { uid, hashes: Hashes { manifest: desired.hash.clone(), fields } };
     record.version.clone_from(&desired.version);
+    record.was_found &= !findings.was_created;
 }
 
 /// Reports the failure. If the object may have changed, its record makes the next pass read the object.

@@ -58,7 +58,10 @@ pub struct Cause<'a> {
     pub purpose: Purpose<'a>,
     /// The setting of the object, if the step writes its manifest.
     pub drift: Option<Drift>,
-    /// The manifest of the object in the revision before, if the object may have drifted from that (class.md C148).
+    /// Whether the write must not overwrite what others have set first: in an adoption, anything (class.md C33), and in an
+    /// edit, the keys of a Secret or `ConfigMap` (C34).
+    pub spares_others: bool,
+    /// The manifest that the object had before the edit, if the object may have drifted from that (class.md C148).
     pub previous: Option<&'a Value>,
 }
 
@@ -77,15 +80,20 @@ pub enum Purpose<'a> {
 }
 
 impl<'a> Cause<'a> {
-    fn new(progress: &'a Progress, purpose: Purpose<'a>, drift: Option<Drift>) -> Self {
+    fn of(purpose: Purpose<'a>) -> Self {
+        Self { purpose, ..Self::default() }
+    }
+
+    /// Adds the class and its revision.
+    fn in_pass(self, progress: &'a Progress) -> Self {
         if let Intent::Converge(goal) = &progress.intent {
-            return Self { class: Some(&goal.class), revision: goal.facts.revision, purpose, drift, previous: None };
+            return Self { class: Some(&goal.class), revision: goal.facts.revision, ..self };
         }
 
         let binding = progress.binding.as_deref();
         let class = binding.map(|binding| binding.spec.class_name.as_str());
         let revision = binding.and_then(|binding| binding.status.as_ref()?.revision);
-        Self { class, revision, purpose, drift, previous: None }
+        Self { class, revision, ..self }
     }
 }
 
@@ -131,28 +139,28 @@ impl<C: Cluster> Pass<'_, C> {
 
     /// Like [`Self::send`], for a request that can have another purpose.
     pub(super) async fn send_for(&mut self, purpose: Purpose<'_>, step: Step) -> Result<Outcome, Stop> {
-        unless_outdated(self.request(purpose, None, step).await?)
+        unless_outdated(self.request(Cause::of(purpose), step).await?)
     }
 
-    /// Like [`Self::send_for`], for a write of an object that has this setting.
-    pub(super) async fn write(&mut self, purpose: Purpose<'_>, drift: Drift, step: Step) -> Result<Outcome, Stop> {
-        unless_outdated(self.request(purpose, Some(drift), step).await?)
+    /// Like [`Self::send_for`], for the write of a manifest. The pass adds the class and the previous manifest to `cause`.
+    pub(super) async fn write(&mut self, cause: Cause<'_>, step: Step) -> Result<Outcome, Stop> {
+        unless_outdated(self.request(cause, step).await?)
     }
 
     /// Sends a request, and leaves [`Outcome::Stale`] to the caller.
     pub(super) async fn send_even_if_outdated(&mut self, purpose: Purpose<'_>, step: Step) -> Result<Outcome, Stop> {
-        self.request(purpose, None, step).await
+        self.request(Cause::of(purpose), step).await
     }
 
     /// The situation is confirmed first if the request takes something away, or if the pass may overwrite an object that
     /// was exempt from the class until now.
-    async fn request(&mut self, purpose: Purpose<'_>, drift: Option<Drift>, step: Step) -> Result<Outcome, Stop> {
+    async fn request(&mut self, cause: Cause<'_>, step: Step) -> Result<Outcome, Stop> {
         if step.takes_away() || self.records.ends_exception(self.intent()) {
             self.confirm().await?;
         }
 
         let previous = step.object().and_then(|object| self.situation.edit.previous_manifest(&object.identity));
-        let cause = Cause { previous, ..Cause::new(self.progress, purpose, drift) };
+        let cause = Cause { previous, ..cause }.in_pass(self.progress);
         Ok(match self.cluster.send_with_cause(&step, cause).await {
             // `Cluster::send` does not retry the request any further, so the request counts as refused.
             Outcome::Busy { refusal, .. } => Outcome::Refused(refusal),

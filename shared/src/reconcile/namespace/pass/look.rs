@@ -9,7 +9,7 @@ use crate::{
     reconcile::namespace::{
         Cluster, Failure, Intent, LiveObject, ObjectRef, Observed, Outcome, Ownership, Refusal, Situation, Step,
         Waiting,
-        live::{host, role_binding::is_role_binding},
+        live::{data::has_keys, host, role_binding::is_role_binding},
         record::{
             compare::{ReadResults, must_read},
             object::ObjectRecord,
@@ -108,6 +108,7 @@ pub(super) async fn read_one(
 pub fn is_read_whole(object: &ObjectIdentity) -> bool {
     Host::of(object).is_some()
         || is_quota(object)
+        || has_keys(object)
         || is_role_binding(object)
         || object.group_kind().is_stateful_set()
         || object.group_kind().is("", "Service")

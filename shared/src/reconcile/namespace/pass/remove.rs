@@ -1,5 +1,5 @@
 //! Deletes or releases the objects that leave a namespace's class. `record/rules.rs` has decided which objects these
-//! are. An exception is released, and never deleted.
+//! are. An exception is released, and never deleted. So is a Secret or `ConfigMap` that holds data of others.
 //!
 //! An object leaves the inventory only when it is gone, released, or proved not to be ours (class.md C40, C41).
 
@@ -12,10 +12,13 @@ use crate::{
     reconcile::namespace::{
         Cluster, Fate, LiveObject, Outcome, Ownership, Purpose, Refusal, Step,
         access::condition::Holders,
-        live::role_binding::{is_role_binding, subjects},
+        live::{
+            data::holds_data_of_others,
+            role_binding::{is_role_binding, subjects},
+        },
         record::{
             object::ObjectRecord,
-            rules::{EXCEPTION, Obstacles},
+            rules::{DATA_OF_OTHERS, EXCEPTION, Obstacles},
         },
     },
 };
@@ -170,6 +173,9 @@ impl Removal<'_> {
     /// time.
     async fn delete(&mut self, pass: &mut Pass<'_, impl Cluster>) -> Result<(), NotRemoved> {
         while let Some(mut live) = self.read_if_ours(pass).await? {
+            if live.deleting_since.is_none() && holds_data_of_others(&self.record.identity, &live) {
+                return self.release_with_data(pass, live.uid).await;
+            }
             if live.deleting_since.is_none() && !self.must_empty(&live) {
                 let Some(remaining) = self.send_deletion(pass, &live.uid).await? else { return Ok(()) };
                 live = remaining;
@@ -186,6 +192,19 @@ impl Removal<'_> {
             }
         }
         Ok(())
+    }
+
+    async fn release_with_data(&self, pass: &mut Pass<'_, impl Cluster>, uid: String) -> Result<(), NotRemoved> {
+        let disown = Step::Disown { object: self.record.reference(), uid };
+        match pass.send_for(Purpose::Remove(DATA_OF_OTHERS.reason()), disown).await? {
+            Outcome::Done => {
+                pass.progress.decisions.insert(self.record.identity.clone(), DATA_OF_OTHERS);
+                pass.progress.report.kept_with_data.push(self.record.identity.clone());
+                Ok(())
+            }
+            Outcome::Read(None) => Ok(()),
+            other => Err(NotRemoved::of_write(other)),
+        }
     }
 
     async fn write(&self, pass: &mut Pass<'_, impl Cluster>, step: Step) -> Result<Outcome, Stop> {

@@ -59,6 +59,16 @@ pub enum Step {
         /// Whether missing marks count as a difference.
         marks: bool,
     },
+    /// Read a whole object of others, and find out which of its fields an [adoption](crate::reconcile::namespace::adoption)
+    /// would change.
+    TryAdoption {
+        /// The object.
+        object: ObjectRef,
+        /// The manifest.
+        manifest: Arc<Value>,
+        /// Whether the adoption removes the fields that the manifest lacks.
+        exact: bool,
+    },
     /// Server-side apply.
     Apply {
         /// The object.
@@ -124,6 +134,7 @@ impl Step {
         match self {
             Self::Read(object)
             | Self::Inspect { object, .. }
+            | Self::TryAdoption { object, .. }
             | Self::Apply { object, .. }
             | Self::Replace { object, .. }
             | Self::Patch { object, .. }
@@ -156,7 +167,7 @@ impl Step {
             Self::FreeNamespace { .. } => "free-namespace",
             Self::MarkProtected { .. } => "mark-protected",
             Self::Read(_) => "read",
-            Self::Inspect { .. } => "inspect",
+            Self::Inspect { .. } | Self::TryAdoption { .. } => "inspect",
             Self::Apply { precondition: Precondition::Absent, .. } => "create",
             Self::Apply { .. } => "apply",
             Self::Replace { .. } | Self::Patch { .. } => "replace",

@@ -10,12 +10,15 @@ use crate::{
 
 /// An object of the inventory.
 #[derive(Clone, Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 pub(crate) struct ObjectRecord {
     pub(crate) identity: ObjectIdentity,
     /// The API version of the last apply.
     pub(crate) version: String,
     pub(crate) state: State,
     pub(crate) lifecycle: Lifecycle,
+    /// It was there before its class, or may have been. Stored as `found`.
+    pub(crate) was_found: bool,
     /// It is a grant that goes whatever else is wrong. Stored as `revoked`.
     pub(crate) is_withdrawn: bool,
     /// It is in another namespace than that of the binding.
@@ -113,6 +116,7 @@ impl ObjectRecord {
             version: entry.version.clone(),
             state: State::read(entry),
             lifecycle: Lifecycle::read(entry.on_delete, &entry.from, entry.going, &entry.class),
+            was_found: entry.found,
             is_withdrawn: entry.revoked,
             is_elsewhere: entry.elsewhere,
             awaits_role: entry.awaits_role,
@@ -132,6 +136,7 @@ impl ObjectRecord {
             from,
             going,
             class,
+            found: self.was_found,
             revoked: self.is_withdrawn,
             elsewhere: self.is_elsewhere,
             awaits_role: self.awaits_role,
@@ -148,6 +153,7 @@ impl ObjectRecord {
             && (entry.applied.is_empty() || self.state.hashes().is_some())
             && (entry.uid.is_empty() || self.state.uid().is_some())
             && (!self.awaits_role || entry.awaits_role)
+            && (!self.was_found || entry.found)
     }
 
     /// Whether it would outlast its namespace, so that the operator must delete it.
@@ -197,7 +203,7 @@ mod tests {
         ];
         let others = json!({
             "onDelete": "Orphan", "from": "base", "going": true, "class": "team", "revoked": true, "later": 1,
-            "elsewhere": true, "awaitsRole": true,
+            "elsewhere": true, "awaitsRole": true, "found": true,
         });
         let others = others.as_object().unwrap();
         for (fields, state) in states {

@@ -1,8 +1,8 @@
 //! Decides what happens to each recorded object and field: it is kept, released or deleted. A new rule about that goes
 //! into [`RULES`].
 //!
-//! The rules read only the record and the situation. A rule that needs the live object goes into `why_not_ours` in
-//! `pass/remove.rs`, which checks just before a deletion that the object still has our marks and the recorded UID.
+//! The rules read only the record and the situation. A rule that needs the live object goes into `pass/remove.rs`, which
+//! checks just before a deletion that the object still has our marks and the recorded UID, and no data of others.
 //!
 //! One deletion is not decided here, because the class still has the object: `pass/apply/object.rs` replaces an object
 //! in which an immutable field must change. For a role binding, `access/table.rs` decides that.
@@ -16,7 +16,7 @@ use super::{
         Decision, Fate,
     },
     field::FieldRecord,
-    lifecycle::Lifecycle,
+    lifecycle::{Lifecycle, Retention},
     object::ObjectRecord,
 };
 use crate::{
@@ -32,6 +32,8 @@ use Fate::{DeleteInTurn, DeleteNow, Keep, Release, Wait};
 type Rule = (fn(&Case<'_>) -> bool, Decision);
 
 pub(crate) const EXCEPTION: Decision = Release.because("it is an exception");
+/// Only the live object shows this, so `pass/remove.rs` decides it.
+pub(crate) const DATA_OF_OTHERS: Decision = Release.because("it holds data of others");
 
 /// The first rule that applies decides. So only what stands below `waits_for_turn` can wait.
 const RULES: &[Rule] = &[
@@ -206,7 +208,10 @@ fn is_grant_of_deleted_namespace(case: &Case<'_>) -> bool {
 }
 
 fn was_found(case: &Case<'_>) -> bool {
-    matches!(case.record, Recorded::Field(field) if field.was_found)
+    match case.record {
+        Recorded::Object(object) => object.was_found && is_orphaned(case),
+        Recorded::Field(field) => field.was_found,
+    }
 }
 
 /// The next rule would release it too. This one has the better reason.
@@ -244,14 +249,17 @@ pub(crate) enum Recorded<'a> {
 
 impl<'a> Recorded<'a> {
     /// Whether it is deleted or stays when it leaves a class with this `onDelete`. What is recorded overrides the
-    /// class.
+    /// class. An object that was there before its class is deleted only if its item says so.
     ///
     /// `access/table.rs` and `update.rs` record it: `Delete` for a withdrawn grant, unless its item has an annotation;
     /// else `Orphan` for what is [spared](crate::reconcile::namespace::Situation::spared); else the annotation of the item, or what the
     /// class said when the object left it.
     pub(crate) fn on_delete(self, of_class: OnDelete) -> OnDelete {
-        match self.lifecycle().retention.rule() {
+        let retention = &self.lifecycle().retention;
+        let was_found = matches!(self, Self::Object(object) if object.was_found);
+        match retention.rule() {
             _ if self.is_default_account() => OnDelete::Orphan,
+            _ if was_found && !matches!(retention, Retention::Fixed(_)) => OnDelete::Orphan,
             Some(recorded) => recorded,
             None if self.is_volume_claim() => OnDelete::Orphan,
             None => of_class,

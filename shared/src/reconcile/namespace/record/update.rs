@@ -9,7 +9,7 @@ use super::{
     rules::{Obstacles, Recorded},
 };
 use crate::{
-    api::{Host, OnDelete},
+    api::{Adoption, Host, OnDelete},
     class::rank::Rank,
     identity::ObjectIdentity,
     reason::Reason,
@@ -182,6 +182,9 @@ impl Records {
                     let included = rendering.included.get(&desired.identity).cloned();
                     let retention = Retention::new(desired.settings.on_delete, included);
                     object.lifecycle = Lifecycle { retention, ..Lifecycle::default() };
+                    // Until we create the object, it can be one that was there before, also after a lost binding.
+                    let may_be_found = object.state == State::New && desired.settings.adoption == Adoption::IfEqual;
+                    object.was_found = (object.was_found || may_be_found) && !desired.owns_its_name();
                 }
                 None => object.lifecycle.is_stale = true,
             }

@@ -31,9 +31,9 @@ pub struct Progress {
     pub(crate) left_behind: Vec<String>,
     /// What the first grants wait for, in words.
     pub(crate) awaited: Option<String>,
+    pub(crate) decisions: BTreeMap<ObjectIdentity, Decision>,
     now: Timestamp,
     early_end: Option<EarlyEnd>,
-    decisions: BTreeMap<ObjectIdentity, Decision>,
 }
 
 /// Why a pass has not stored its result.
@@ -56,6 +56,7 @@ impl Progress {
                 requeue: Requeue::Rest,
                 created: Vec::new(),
                 deleted: Vec::new(),
+                kept_with_data: Vec::new(),
                 repairs: Vec::new(),
                 cleared: Vec::new(),
             },

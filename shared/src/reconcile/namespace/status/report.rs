@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use crate::{
     api::{Assessment, Host},
     identity::ObjectIdentity,
-    reason::{REFUSED_REPAIR, Reason, UNDO_IN_THE_OBJECT},
+    reason::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_KEY, Reason, UNDO_IN_THE_OBJECT},
     text::{few, with_remedy},
 };
 
@@ -38,6 +38,9 @@ impl Failure {
     pub fn remedy(&self) -> &'static str {
         if self.reason == Reason::Drifted && self.message.contains(REFUSED_REPAIR) {
             return UNDO_IN_THE_OBJECT;
+        }
+        if self.reason == Reason::ApplyConflict && self.message.contains(FILLED_FIRST) {
+            return REMOVE_THE_KEY;
         }
         match &self.object {
             // The item of a host can have no setting of its own.
@@ -100,6 +103,8 @@ pub struct Report {
     pub created: Vec<ObjectIdentity>,
     /// Objects that were deleted.
     pub deleted: Vec<ObjectIdentity>,
+    /// Objects that were released instead, because they hold data of others.
+    pub kept_with_data: Vec<ObjectIdentity>,
     /// Changes by others that this pass undid or tried to undo.
     pub repairs: Vec<Repair>,
     /// Suspects that are now as desired.

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
-    api::{Drift, FieldId, Revision},
+    api::{FieldId, Revision},
     catalog::Catalog,
     class::CompiledClass,
     identity::ObjectIdentity,
@@ -19,7 +19,7 @@ pub(crate) struct Edit {
     /// During a rollout of the requested class: the revisions that all its namespaces had, and that were not taken back.
     pub(crate) finished: Option<Vec<Revision>>,
     pub(crate) undone: Option<Undone>,
-    /// The objects in the revision that the namespace has, if it gets another one and they may have drifted.
+    /// The objects as they were last applied, if they get an edit and may have drifted.
     pub(crate) previous: Vec<Desired>,
 }
 
@@ -50,9 +50,7 @@ impl Edit {
         }
     }
 
-    /// The previous manifest of an object, if the class has been repairing it. Otherwise changed values are a team's.
     pub(crate) fn previous_manifest(&self, object: &ObjectIdentity) -> Option<&serde_json::Value> {
-        let previous = self.previous.iter().find(|previous| previous.identity == *object)?;
-        (previous.settings.drift == Drift::Repair).then_some(&previous.manifest)
+        self.previous.iter().find(|previous| previous.identity == *object).map(|previous| &*previous.manifest)
     }
 }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::managed::Managed;
+use super::{leftovers::is_source, managed::Managed};
 use crate::{
-    class::inputs::BadValue, identity::ObjectIdentity, names::GUARDED_PREFIX, reconcile::namespace::Waiting,
-    text::first_few,
+    api::Adoption, class::inputs::BadValue, identity::ObjectIdentity, names::GUARDED_PREFIX,
+    reconcile::namespace::Waiting, text::first_few,
 };
 
 #[derive(Clone, Debug, Default)]
@@ -14,6 +14,15 @@ pub(crate) struct Items {
     pub(crate) failed: Vec<String>,
     /// Recorded objects whose element has left its list.
     pub(crate) left_their_list: BTreeSet<ObjectIdentity>,
+    /// The objects of items with `adoption: Adopt` that some class copies.
+    pub(crate) sources: BTreeSet<ObjectIdentity>,
+}
+
+/// See [`Items::sources`].
+pub(crate) fn sources(managed: Managed<'_>) -> BTreeSet<ObjectIdentity> {
+    let desired = managed.observed.rendering().into_iter().flat_map(|rendering| &rendering.desired);
+    let adopting = desired.filter(|object| object.settings.adoption == Adoption::Adopt).map(|object| &object.identity);
+    adopting.filter(|object| is_source(managed.catalog, object)).cloned().collect()
 }
 
 /// The items that cannot be applied, with the keys that the namespace lacks for them, and then the bad keys.

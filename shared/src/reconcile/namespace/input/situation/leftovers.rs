@@ -110,7 +110,7 @@ impl OrphanCheck<'_> {
 }
 
 /// Whether some class copies this object.
-fn is_source(catalog: &dyn Catalog, object: &ObjectIdentity) -> bool {
+pub(super) fn is_source(catalog: &dyn Catalog, object: &ObjectIdentity) -> bool {
     if !object.group.is_empty() {
         return false;
     }

@@ -9,6 +9,7 @@
 //!
 //! An *exact* object must not have fields that others added.
 
+mod adopt;
 mod recreate;
 mod role_binding;
 
@@ -17,14 +18,13 @@ use serde_json::{Value, json};
 use crate::{
     api::{Adoption, Drift, Immutable},
     class::{rank::Rank, render::Fallback},
-    names::{
-        ADOPT_FOR_ANNOTATION, DRIFT_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, RENDERED_ANNOTATION,
-    },
+    names::{DRIFT_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, RENDERED_ANNOTATION},
     reason::Reason,
     reconcile::namespace::{
-        Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Purpose, Refusal, Step,
+        Cause, Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Purpose, Refusal,
+        Step,
         access::condition::Holders,
-        live::{drift, role_binding::is_role_binding},
+        live::{data::has_keys, drift, role_binding::is_role_binding},
         pass::{Pass, Stop, binding},
         record::{
             exceptions::{names_object, released},
@@ -113,8 +113,10 @@ struct Applier<'p, 'a, C> {
     /// The item cannot be applied now, and its object is not known to exist. The object is updated if it turns out to
     /// exist and to be ours, and is otherwise not created.
     is_doubtful: bool,
-    /// Whether an unmanaged object of the same name may be taken over.
-    adopts: bool,
+    /// The object was an exception until now, so it is taken back under every `adoption`.
+    was_exception: bool,
+    /// The live object is known to have the wanted edit already.
+    has_edit: bool,
     /// The live object was not managed, and is being taken over.
     is_taking_over: bool,
     /// Whether to take fields from other managers.
@@ -168,7 +170,8 @@ pub(super) async fn apply(
         desired,
         recorded,
         is_doubtful,
-        adopts: was_exception || desired.settings.adoption == Adoption::Adopt,
+        was_exception,
+        has_edit: false,
         is_taking_over: false,
         force: was_exception || desired.settings.drift == Drift::Repair,
         is_suspect: was_exception || suspect.is_some_and(|suspect| suspect.seen),
@@ -277,12 +280,13 @@ impl<C: Cluster> Applier<'_, '_, C> {
                     self.pass.progress.report.lost = true;
                 }
                 // A forced apply is its own repair, and only a refusal makes a comparison necessary.
-                if !self.force && !self.is_edit(&live) {
+                self.has_edit = !self.is_edit(&live);
+                if !self.force && self.has_edit {
                     return Err(self.continue_as_repair(live).await);
                 }
             }
             Ownership::Foreign => {
-                self.prepare_takeover(&live)?;
+                self.prepare_takeover(&live).await?;
                 self.is_taking_over = true;
             }
             Ownership::AnotherNamespaces => {
@@ -323,31 +327,6 @@ impl<C: Cluster> Applier<'_, '_, C> {
             record.version.clone_from(version);
         }
         Break::Retry(Attempt::Inspect)
-    }
-
-    /// Prepares to overwrite an unmanaged object of the same name. Fails if the object may not be taken over.
-    fn prepare_takeover(&mut self, live: &LiveObject) -> Result<(), Break> {
-        // A tenant must not get the name by creating the object again faster than we do.
-        let was_recorded = self.recorded.uid().is_some() || self.recorded.hashes().is_some();
-        if was_recorded && self.desired.owns_its_name() && self.force {
-            self.is_usurped = true;
-            return Ok(());
-        }
-
-        // An object in another namespace needs an annotation that consents. Otherwise a user who chooses the name of a
-        // namespace could take any object there.
-        let home = &self.pass.situation.observed.name;
-        if self.desired.is_elsewhere() && live.annotations.get(ADOPT_FOR_ANNOTATION) != Some(home) {
-            let consent = format!("adoption also needs the annotation {ADOPT_FOR_ANNOTATION}={home} on it");
-            return Err(fail(Reason::NotOwned, format!("it already exists ({}); {consent}", live.held_by())));
-        }
-
-        if !self.adopts {
-            self.note_subjects_of_others(live);
-            return Err(fail(Reason::NotOwned, format!("it already exists ({})", live.held_by())));
-        }
-        self.force = true;
-        Ok(())
     }
 
     /// Sets our fields. If the object must be exact, then removes the fields that others added.
@@ -576,7 +555,19 @@ impl<C: Cluster> Applier<'_, '_, C> {
             None => Purpose::Converge,
         };
         self.findings.was_write_sent = true;
-        self.pass.write(purpose, self.desired.settings.drift, step).await
+        let drift = Some(self.desired.settings.drift);
+        self.pass.write(Cause { purpose, drift, spares_others: self.spares_others(), ..Cause::default() }, step).await
+    }
+
+    /// See [`Cause::spares_others`].
+    fn spares_others(&self) -> bool {
+        if self.is_usurped || self.adoption() == Adoption::Adopt {
+            return false;
+        }
+        let desired = self.desired;
+        let is_all_ours = desired.exact || desired.owns_its_name() || desired.is_elsewhere();
+        let may_be_edit = self.repairs() && !self.has_edit && !self.findings.was_compared;
+        self.is_taking_over || (may_be_edit && has_keys(&desired.identity) && !is_all_ours)
     }
 
     fn apply_step(&self, precondition: Precondition) -> Step {
