@@ -10,6 +10,7 @@ mod cluster;
 mod confirm;
 pub(crate) mod deferred_bindings;
 pub(crate) mod execute;
+pub(crate) mod home;
 pub(crate) mod observe;
 pub(crate) mod reconcile;
 pub(crate) mod recover;

@@ -277,10 +277,10 @@ policies:
   # deleting and recreating the namespace.
   requireClass: null
   # Whether pods wait for the guardrails of their namespace (the kinds in docs/rights.md#the-lock, and
-  # namespaceMetadata). Off: no. Mark: namespaces whose guardrails exist get the label nsclass.io/protected, and nothing
-  # waits. Enforce: in a namespace that has a class but not this label, no pod can be created. Use Mark first; see
-  # docs/rights.md.
-  protectFirst: "Off"
+  # namespaceMetadata). Namespaces whose guardrails exist get the label nsclass.io/protected. New: a namespace that has a
+  # class but not this label takes no pod in its first minute. Enforce: it takes none at any age; see docs/rights.md.
+  # Mark: only the label is set. Off: nothing is set, and nothing waits.
+  protectFirst: New
   # Which objects of classes with `drift: Repair` only the operator can change or delete. Guardrails: the guardrails
   # and grants in docs/rights.md#the-lock. All: all objects of these classes. None: changes are allowed
   # and repaired afterwards. Users and tools with the verb `manage` on namespaceclassbindings are exempt. With All,

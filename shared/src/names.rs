@@ -181,6 +181,8 @@ pub const NAMESPACE_NAME_LABEL: &str = "kubernetes.io/metadata.name";
 pub const MANAGED_BY_LABEL: &str = "app.kubernetes.io/managed-by";
 /// The label with the Pod Security level of a namespace.
 pub const POD_SECURITY_LABEL: &str = "pod-security.kubernetes.io/enforce";
+/// The label of Kubernetes that says which version of that level is enforced.
+pub const POD_SECURITY_VERSION_LABEL: &str = "pod-security.kubernetes.io/enforce-version";
 /// The `ConfigMap`s that Kubernetes or a platform puts into every namespace.
 pub const PUBLISHED_CONFIG_MAPS: [&str; 3] = ["kube-root-ca.crt", "istio-ca-root-cert", "openshift-service-ca.crt"];
 /// Label of the webhook configuration: the instance that manages it.

@@ -26,7 +26,7 @@ pub const POLICIES: [&str; 7] =
     ["namespace-class", "namespace-keys", "bindings", "marks", "rule-authors", "git-secrets", "lock"];
 
 /// Policies that have to be enabled.
-pub const OPTIONAL_POLICIES: [&str; 2] = ["require-class", "protect-first"];
+pub const OPTIONAL_POLICIES: [&str; 3] = ["require-class", "protect-first", "protect-new"];
 
 /// A user who may write the objects that the policies check, without the operator's own verbs.
 const OUTSIDER: &str = "nsclass-outsider";

@@ -4,6 +4,7 @@
 //! user who sends the request, and an **item** is an entry of `spec.resources`.
 
 mod deletion;
+mod excused;
 mod includes;
 mod items;
 mod revisions;
@@ -15,6 +16,7 @@ mod stored;
 use std::{sync::Arc, time::Duration};
 
 use arc_swap::ArcSwap;
+use excused::{Validated, excuse};
 use futures::{
     FutureExt,
     future::{BoxFuture, join3, try_join},
@@ -23,10 +25,10 @@ pub(crate) use items::ItemChecks;
 use kube::Client;
 use nsclass_shared::{
     class::{
-        ReadClass,
+        CompiledItem, ReadClass,
         finding::Finding,
         rights::{Needed, State, all_of, needed, needed_by_controller, needed_to_undo},
-        schema::add_mistakes,
+        schema::{add_mistakes, as_warnings},
     },
     config::Settings,
     kinds::Kinds,
@@ -145,7 +147,7 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         let mut findings = Vec::new();
         if is_edited {
             match &new.class {
-                Ok(class) => findings = self.validate(old.as_ref(), class),
+                Ok(class) => findings = self.validate(old.as_ref(), class, old.is_none() && new.has_finalizer),
                 // An unreadable class is refused without checking permissions.
                 Err(unreadable) => return Ok(Answer::of_findings(vec![state::unreadable(unreadable)])),
             }
@@ -155,7 +157,9 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
                 None => findings.extend(self.include_warnings(&request.name, &new)),
             }
         }
-        findings.extend(state::bad_time(&new));
+        let had_bad_time = old.as_ref().is_some_and(|old| old.removals_until.is_err());
+        let bad_time = Vec::from_iter(state::bad_time(&new));
+        findings.extend(if had_bad_time { as_warnings(bad_time) } else { bad_time });
 
         // Then the checks that ask the API server, all at the same time.
         let needed_rights = if sets_undo { needed_to_undo } else { needed };
@@ -193,13 +197,28 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         Ok(Answer::of_findings(findings))
     }
 
-    /// Checks the spec against the operator's policy, and its items against the schemas of their kinds.
-    fn validate(&self, old: Option<&State<'_>>, class: &ReadClass<'_>) -> Vec<Finding> {
+    /// Checks the spec against the operator's policy, and its items against the schemas of their kinds. Only what the write
+    /// brings in is an error, and a restore brings in nothing.
+    fn validate(&self, old: Option<&State<'_>>, class: &ReadClass<'_>, is_restore: bool) -> Vec<Finding> {
         let settings = self.settings.load();
-        let mut findings = class.validate(&settings.policy, &self.kinds, &settings.guarded);
+        let validate = |class: &ReadClass<'_>| class.validate(&settings.policy, &self.kinds, &settings.guarded);
+        let old = old.and_then(|old| old.class.as_ref().ok());
+        let new = &class.compiled;
+
+        let mut findings = validate(class);
+        if is_restore {
+            findings = as_warnings(findings);
+        } else if findings.iter().any(Finding::is_error) {
+            let old_findings = old.map(validate).unwrap_or_default();
+            let validated = old.map(|old| Validated { class: &old.compiled, findings: &old_findings });
+            let is_stored = |item: &CompiledItem<'_>| {
+                self.items.as_ref().is_some_and(|items| items.revisions.have(new.name(), item))
+            };
+            findings = excuse(validated.as_ref(), &Validated { class: new, findings: &findings }, is_stored);
+        }
+
         if let Some(items) = &self.items {
-            let old = old.and_then(|old| old.class.as_ref().ok()).map(|old| &old.compiled);
-            add_mistakes(&mut findings, items.check(old, &class.compiled, &self.kinds));
+            add_mistakes(&mut findings, items.check(old.map(|old| &old.compiled), new, &self.kinds));
         }
         findings
     }

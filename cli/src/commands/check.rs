@@ -1,6 +1,7 @@
 //! `nsclass check`: checks a cluster before or after an install, and changes nothing. `nsclass smoke` begins with some
 //! of these checks.
 
+mod classes;
 mod instances;
 mod leftovers;
 mod policies;
@@ -35,7 +36,7 @@ and the webhook's certificate. If write-back has its own Deployment, it checks t
 
 It warns of managed objects whose namespace no longer exists or has no binding, which a restore can bring back, \
 and of namespaces that have left the scope. It fails if some have left and the scope selects none, if the \
-configuration is invalid, or if another instance has another policy.
+configuration is invalid, if another instance has another policy, or if a guardrail reads a key that tenants can set.
 
 It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
 
@@ -101,6 +102,7 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
         report.add(Ok(Outcome::Warning(note)))?;
     }
     report.add(subject.scope_has_namespaces().await)?;
+    report.add(subject.guardrails_read_guarded_keys().await)?;
     if let Some(outcome) = subject.instances_agree(&config).await {
         report.add(outcome)?;
     }

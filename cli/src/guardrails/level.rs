@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use nsclass_shared::{class::value_rules::POD_SECURITY_LEVELS, names::POD_SECURITY_LABEL};
+use nsclass_shared::{
+    class::value_rules::POD_SECURITY_LEVELS,
+    names::{POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL},
+};
 
 /// The value of the label `enforce`. Without the label, the default of the cluster applies, which can be any level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,5 +32,38 @@ impl<'a> Level<'a> {
 
     pub(crate) fn in_words(self) -> &'a str {
         self.0.unwrap_or("the default of the cluster")
+    }
+}
+
+/// The value of the label `enforce-version`. Without the label, it is `latest`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LevelVersion<'a>(pub(crate) &'a str);
+
+impl<'a> LevelVersion<'a> {
+    pub(crate) fn of(labels: &'a BTreeMap<String, String>) -> Self {
+        Self(labels.get(POD_SECURITY_VERSION_LABEL).map_or("latest", String::as_str))
+    }
+
+    /// Whether it lacks checks that `old` has. Kubernetes takes an invalid version for `latest`.
+    pub(crate) fn is_below(self, old: Self) -> bool {
+        let minor =
+            |version: Self| version.0.strip_prefix("v1.").and_then(|minor| minor.parse().ok()).unwrap_or(u32::MAX);
+        minor(self) < minor(old)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_absent_version_is_the_latest_and_versions_are_compared_as_numbers() {
+        let no_labels = BTreeMap::new();
+        let ascending = [LevelVersion("v1.9"), LevelVersion("v1.34"), LevelVersion::of(&no_labels)];
+        for (index, version) in ascending.into_iter().enumerate() {
+            for (other_index, other) in ascending.into_iter().enumerate() {
+                assert_eq!(version.is_below(other), index < other_index, "{version:?}, {other:?}");
+            }
+        }
     }
 }

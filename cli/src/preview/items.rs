@@ -8,6 +8,7 @@ use nsclass_shared::{
     class::{
         CompiledClass, CompiledItem, ReadClass,
         finding::Finding,
+        guarded::GuardedKeys,
         schema::{Schemas, is_built_in},
         value_rules,
     },
@@ -104,12 +105,14 @@ fn refusals(item: &CompiledItem<'_>, scope: Scope, served: &Schemas, new_schemas
     refusals
 }
 
-/// The wrong values that the change brings in (class.md C132). Those that a stored class has already are notes, and so
+/// The wrong values that the change brings in (class.md C132), and its guardrails that read keys of tenants (C19).
+/// Those that a stored class has already are notes, and so
 /// are those that only some versions of Kubernetes refuse. An item that is `blocked` for its fields is skipped.
 pub(crate) fn wrong_values(
     stored: &BTreeMap<String, DynamicObject>,
     changed: &BTreeMap<String, DynamicObject>,
     blocked: &[BlockedItem],
+    guarded: &GuardedKeys,
     notes: &mut Vec<String>,
 ) -> Vec<BlockedItem> {
     let mut wrong = Vec::new();
@@ -136,7 +139,7 @@ pub(crate) fn wrong_values(
                 continue;
             }
             let is_old = old.as_ref().is_some_and(|old| old.items().iter().any(|other| other.is_same_as(item)));
-            for finding in value_rules::check_item(item) {
+            for finding in [value_rules::check_item(item), item.check_keys_of_guardrail(guarded)].concat() {
                 add(finding, is_old);
             }
         }

@@ -21,7 +21,7 @@ use nsclass_shared::{
     scope::{Verdict, WatchedNamespace},
 };
 
-use crate::{api::requests::found, state::context::Context};
+use crate::{api::requests::found, namespace::home::has_other_instance, state::context::Context};
 
 /// A deletion that takes longer than this probably waits for finalizers.
 const SLOW_DELETION: SignedDuration = SignedDuration::from_secs(5);
@@ -61,9 +61,7 @@ pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> 
 
 /// False if the namespace is out of scope, or another instance manages it.
 fn is_ours(context: &Context, name: &str) -> bool {
-    let instance = context.bindings.read(name, |binding| binding.spec.instance.clone()).unwrap_or_default();
-    context.scoped().verdict(name) != Verdict::OutOfScope
-        && (instance.is_empty() || instance == context.settings().config.instance)
+    context.scoped().verdict(name) != Verdict::OutOfScope && !has_other_instance(context, name)
 }
 
 /// Notes the claims whose name is taken, and those whose quotas are not enforced yet.

@@ -13,7 +13,7 @@ use nsclass_shared::{
 };
 use thiserror::Error;
 
-use super::recover;
+use super::{home, recover};
 use crate::{
     api::requests,
     state::{
@@ -113,6 +113,7 @@ pub(super) async fn observe(
         binding.as_ref().is_some_and(|binding| damage(binding).is_some() || context.retry_state.needs_search(name));
     let search = if needs_search { Some(recover::search(context, name, namespace.is_none()).await) } else { None };
 
+    let home = home::state(context, namespace.as_ref().filter(|_| scope == Verdict::InScope)).await?;
     let needs_licence = scope == Verdict::InScope && !settings.is_reserved(name);
     let runtime = RuntimeFacts {
         suspects: drift.suspects,
@@ -126,7 +127,7 @@ pub(super) async fn observe(
     // Rendering must know which IP ranges the API server has refused in earlier reconciles.
     let kinds = Refusing(inputs.lookups().kinds, context.retry_state.ranges(name));
     let lookups = Lookups { kinds: &kinds, ..inputs.lookups() };
-    Ok(wanted.with_labels(&inputs.labels).situation(&lookups, runtime, now()))
+    Ok(wanted.with_labels(&inputs.labels).with_home(home).situation(&lookups, runtime, now()))
 }
 
 /// Why the namespace must wait for a licence, or `None` if it does not have to wait.

@@ -292,7 +292,7 @@ fn remember_what_to_watch(context: &Context, name: &str, pass: &Progress) {
 fn schedule_search(context: &Context, name: &str) {
     tracing::warn!(
         namespace = name,
-        "the binding was lost; searching for the objects of this namespace by their labels"
+        "a binding may have been lost; searching for the objects of this namespace by their labels"
     );
     context.retry_state.search(name);
     context.namespace_queue.add(name);

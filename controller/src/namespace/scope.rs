@@ -23,6 +23,7 @@ const BULK_FLOW: &str = "scope";
 pub(crate) fn on_change(context: &Context, change: &Change) {
     let namespace = context.namespace(&change.namespace);
     context.homes.on_change(&change.namespace, namespace.as_deref());
+    super::home::on_change(context, &change.namespace);
 
     if namespace.as_ref().is_none_or(|namespace| is_affected(context, namespace)) {
         if change.is_urgent {
@@ -52,6 +53,7 @@ pub(crate) fn is_affected(context: &Context, namespace: &WatchedNamespace) -> bo
 /// is built again.
 pub(crate) fn forget(context: &Context, name: &str) {
     context.retry_state.forget(name);
+    context.homes.forget_member(name);
 }
 
 /// Logs if the selector is empty, because that may be a mistake in the configuration.

@@ -4,7 +4,7 @@
 //! claims have names like `shop--test`.
 
 use std::{
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     sync::{
         Mutex,
         atomic::{AtomicBool, Ordering},
@@ -23,12 +23,14 @@ use tokio::time::Instant;
 
 use crate::{metrics::homes::Series, state::queue::WorkQueue};
 
-/// Stays empty unless claims are enabled and this replica leads.
+/// The queue stays empty unless claims are enabled and this replica leads.
 #[derive(Debug, Default)]
 pub struct Homes {
     pub(crate) queue: WorkQueue,
     is_open: AtomicBool,
     known: Mutex<HashMap<String, Memory>>,
+    /// The claimed namespaces that were reconciled, each with whether the caches showed a home of this instance then.
+    members: Mutex<BTreeMap<String, bool>>,
 }
 
 /// What one reconcile of a home leaves for the next.
@@ -70,6 +72,21 @@ impl Homes {
         {
             self.queue.add(home);
         }
+    }
+
+    pub(crate) fn note_member(&self, member: &str, is_served: bool) {
+        lock(&self.members).insert(member.to_owned(), is_served);
+    }
+
+    pub(crate) fn forget_member(&self, member: &str) {
+        lock(&self.members).remove(member);
+    }
+
+    /// What [`Self::note_member`] has noted for the namespaces of a home.
+    pub(crate) fn members(&self, home: &str) -> Vec<(String, bool)> {
+        let members = lock(&self.members);
+        let of_home = members.range(format!("{home}--")..).take_while(|(member, _)| home_of(member) == Some(home));
+        of_home.map(|(member, is_served)| (member.clone(), *is_served)).collect()
     }
 
     pub(crate) fn recall(&self, home: &str) -> Memory {

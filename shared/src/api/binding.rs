@@ -361,7 +361,7 @@ pub struct InventoryEntry {
     /// The object was there before its class, or may have been. It is released and not deleted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub found: bool,
-    /// True for a grant that was withdrawn. It is removed without waiting.
+    /// True for a grant or copy that was withdrawn. It is removed without waiting.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub revoked: bool,
     /// The removal that it belongs to has begun, so the rest does not wait for the pace.

@@ -14,6 +14,7 @@ mod left_out;
 mod lists;
 mod object;
 mod only_optional;
+mod peers;
 mod unnamed;
 
 use std::{
@@ -160,7 +161,7 @@ impl CompiledClass<'_> {
         })
     }
 
-    /// The recorded `values`, without the elements that their lists have lost since.
+    /// The recorded `values`, without the elements that their lists have lost since, and without the deleted keys of peers.
     pub(crate) fn without_additions(
         &self,
         values: &BTreeMap<String, String>,
@@ -171,6 +172,11 @@ impl CompiledClass<'_> {
         for item in self.items() {
             for list in item.lists() {
                 list.narrow(&item.variables(today), &item.variables(&recorded), &mut narrowed);
+            }
+            for (_, leaf) in peers::lost_leaves(item, &item.variables(today), &item.variables(&recorded)) {
+                for key in leaf.template.variables().filter(|key| key.key().is_some() && today.get(key).is_none()) {
+                    narrowed.remove(&key.to_string());
+                }
             }
         }
         narrowed

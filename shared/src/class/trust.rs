@@ -1,4 +1,4 @@
-//! Keeps tenants' input out of grants (class.md C19).
+//! Keeps tenants' input out of grants and guardrails (class.md C19).
 //!
 //! Tenants can set most labels and annotations of their namespaces. Grants, objects in other namespaces and the names
 //! of cluster-scoped objects are therefore built only from values that tenants cannot set. A variable can never produce
@@ -8,10 +8,11 @@
 use crate::{
     class::{
         CompiledItem, Leaf, condition,
-        finding::{Finding, Reason},
+        finding::{Finding, Reason, most_of},
         guarded::GuardedKeys,
         list,
         path::FieldPath,
+        rank::Rank,
         template::{EvaluateError, Operand, Variable},
         variables::Variables,
     },
@@ -82,6 +83,34 @@ fn check_templates(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool, gu
         }
     }
     findings
+}
+
+impl CompiledItem<'_> {
+    /// The keys that tenants can set, if it is a guardrail and reads them outside its own labels and annotations. Each has
+    /// the field that reads it.
+    pub fn keys_of_tenants<'i>(
+        &'i self,
+        guarded: &'i GuardedKeys,
+    ) -> impl Iterator<Item = (&'i FieldPath, &'i Variable)> {
+        let is_guardrail = Rank::of(&self.gvk().group, &self.gvk().kind) == Rank::Restriction;
+        let is_free =
+            |leaf: &Leaf| ["labels", "annotations"].iter().any(|map| leaf.path.starts_with(&["metadata", map]));
+        let leaves = self.leaves().iter().filter(move |leaf| is_guardrail && !is_free(leaf));
+        let read = leaves.flat_map(|leaf| {
+            leaf.template.single_operands().flat_map(Operand::variables).map(|variable| (&leaf.path, variable))
+        });
+        read.filter(|(_, variable)| variable.key().is_some() && !guarded.trusts(variable))
+    }
+
+    /// An error for each of [these keys](Self::keys_of_tenants). Authors are held to this, and the controller is not, so
+    /// that a stored class loses no guardrail.
+    pub fn check_keys_of_guardrail(&self, guarded: &GuardedKeys) -> Vec<Finding> {
+        let error = |(path, variable): (&FieldPath, &Variable)| {
+            let message = format!("a guardrail can read only keys that tenants cannot set, not {variable}");
+            self.item_ref().error(Reason::RenderFailed, path, message, remedy(variable))
+        };
+        most_of(self.keys_of_tenants(guarded).map(error).collect())
+    }
 }
 
 /// Reports templates whose constant beginning already makes a `system:` name.

@@ -18,10 +18,13 @@ use crate::{
 };
 
 impl ReadClass<'_> {
-    /// Findings about the settings, then those of [`CompiledClass::validate`] about the items.
+    /// What an author is told: findings about the settings, those of [`CompiledClass::validate`], and the guardrails that
+    /// read keys of tenants.
     pub fn validate(&self, policy: &Policy, kinds: &dyn Kinds, guarded: &GuardedKeys) -> Vec<Finding> {
         let mut findings: Vec<Finding> = locked_out(self).into_iter().collect();
         findings.extend(self.compiled.validate(policy, kinds, guarded));
+        findings.extend(self.compiled.items().iter().flat_map(|item| item.check_keys_of_guardrail(guarded)));
+        findings.sort_by_key(|finding| finding.item.as_ref().map(|item| item.index));
         findings
     }
 }

@@ -12,6 +12,7 @@ pub struct Variables<'a> {
     class: &'a str,
     element: Option<&'a str>,
     metadata: Metadata<'a>,
+    lacks_home: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -29,7 +30,14 @@ impl<'a> Variables<'a> {
         annotations: &'a BTreeMap<String, String>,
         class: &'a str,
     ) -> Self {
-        Self { namespace, uid, class, element: None, metadata: Metadata::Live { labels, annotations } }
+        Self {
+            namespace,
+            uid,
+            class,
+            element: None,
+            metadata: Metadata::Live { labels, annotations },
+            lacks_home: false,
+        }
     }
 
     /// The values that an earlier rendering recorded (class.md C50), without later changes by a tenant. Name and UID of
@@ -40,7 +48,7 @@ impl<'a> Variables<'a> {
         values: &'a BTreeMap<String, String>,
         class: &'a str,
     ) -> Self {
-        Self { namespace, uid, class, element: None, metadata: Metadata::Recorded(values) }
+        Self { namespace, uid, class, element: None, metadata: Metadata::Recorded(values), lacks_home: false }
     }
 
     /// The value of a variable, or nothing if the namespace does not have the label or annotation.
@@ -63,6 +71,16 @@ impl<'a> Variables<'a> {
     #[must_use]
     pub(crate) fn in_class(self, class: &'a str) -> Self {
         Self { class, ..self }
+    }
+
+    /// Says whether the home that the label `nsclass.io/home` names is gone (class.md C112).
+    #[must_use]
+    pub(crate) fn with_absent_home(self, lacks_home: bool) -> Self {
+        Self { lacks_home, ..self }
+    }
+
+    pub(super) fn lacks_home(&self) -> bool {
+        self.lacks_home
     }
 
     /// The values for one element of a list.

@@ -12,6 +12,7 @@ mod ours;
 mod plans;
 mod platforms;
 mod removals;
+mod revoked;
 mod secrets;
 mod values;
 

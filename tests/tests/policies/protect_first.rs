@@ -1,4 +1,4 @@
-//! `optional/protect-first.yaml`: no pod before the guardrails of its namespace (class.md C67). Here it applies only to namespaces with a
+//! `optional/protect-first.yaml` and `protect-new.yaml`: no pod before the guardrails of its namespace (class.md C67). Here it applies only to namespaces with a
 //! label of this test. `cargo smoke` installs it with the chart on a real node.
 
 use anyhow::{Result, ensure};
@@ -107,6 +107,37 @@ async fn c67_the_label_is_neither_restored_nor_carried_to_another_class() -> Res
     stage.class("next", failing).await?;
     stage.not_ready("pay", "RenderFailed").await?;
     ensure_unmarked(&stage, &pay).await
+}
+
+/// The class never comes, which is what a stopped controller looks like. An upgrade meets only namespaces without the label.
+#[tokio::test]
+async fn c67_by_default_pods_wait_for_the_guardrails_only_in_the_first_minute() -> Result<()> {
+    const NEW: &str = "protect-new";
+    let stage = controller::open("c67-new").await?;
+    stage.cp.apply_yaml(policies::policy(NEW)?.split("\n---\n").next().unwrap_or_default()).await?;
+    let narrowed = json!({ "namespaceSelector": { "matchLabels": { "c67-new": "yes" } } });
+    stage.cp.apply_yaml(&policies::binding_of(NEW, NEW, &narrowed).to_string()).await?;
+    stage.class("std", json!({ "namespaceMetadata": { "labels": { "a": "b" } } })).await?;
+
+    stage.namespace("stuck").of_class("missing").label("c67-new", "yes").create().await?;
+    let stuck = stage.name("stuck");
+    eventually("pods are denied", async || pod(&stuck).denied(&stage.admin, NEW, &[&stuck, "Try again"]).await).await?;
+
+    // A restore brings the label back, and the guardrails later.
+    stage
+        .namespace("restored")
+        .of_class("missing")
+        .label("c67-new", "yes")
+        .label(PROTECTED_LABEL, "true")
+        .create()
+        .await?;
+    let restored = stage.name("restored");
+    eventually("pods are denied", async || pod(&restored).denied(&stage.admin, NEW, &["is new"]).await).await?;
+    stage.join("restored", "std").await?;
+    eventually("the label admits pods", async || pod(&restored).done(&stage.admin).await).await?;
+
+    eventually("the minute is over", async || pod(&stuck).done(&stage.admin).await).await?;
+    ensure_unmarked(&stage, &stuck).await
 }
 
 async fn ensure_unmarked(stage: &Stage, namespace: &str) -> Result<()> {

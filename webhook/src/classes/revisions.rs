@@ -1,7 +1,7 @@
 //! Watches the stored revisions of classes and keeps a hash of each item.
 //!
 //! A **revision** is a version of a class that the controller has saved in a `ControllerRevision`. An **item** is an
-//! entry of `spec.resources`. The schema check never refuses an item that a revision has, so that users can always
+//! entry of `spec.resources`. No check refuses an item that a revision has, so that users can always
 //! restore a revision.
 
 use std::{
@@ -62,10 +62,17 @@ impl StoredRevisions {
     /// Whether it is certain that no revision has this item in this class. The revisions of all classes count, because
     /// the revision of a class also has the specs of its included classes.
     pub(super) fn lack(&self, class: &str, item: &CompiledItem<'_>) -> bool {
+        self.contain(class, item) == Some(false)
+    }
+
+    /// Whether it is certain that some revision has it.
+    pub(super) fn have(&self, class: &str, item: &CompiledItem<'_>) -> bool {
+        self.contain(class, item) == Some(true)
+    }
+
+    fn contain(&self, class: &str, item: &CompiledItem<'_>) -> Option<bool> {
         let hash = hash_of(class, item);
-        let cache = lock(&self.0);
-        let Some(by_revision) = &cache.hashes else { return false };
-        !by_revision.values().any(|hashes| hashes.contains(&hash))
+        Some(lock(&self.0).hashes.as_ref()?.values().any(|hashes| hashes.contains(&hash)))
     }
 
     /// Follows the revisions in the operator's namespace until shutdown.

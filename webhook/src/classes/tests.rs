@@ -203,3 +203,40 @@ fn a06_a_class_that_became_invalid_can_be_suspended() {
     suspended["metadata"]["annotations"] = json!({ "nsclass.io/suspend": "true" });
     assert_eq!(judge("UPDATE", &suspended, &bad), Ok(Answer::Allowed { warnings: vec![] }));
 }
+
+#[test]
+fn a06_a_write_is_refused_only_for_errors_in_what_it_adds_or_changes() {
+    let denied = |name: &str| json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } });
+    let stored = class(&json!([denied("old"), map("a")]));
+    let refused_paths = |items: Value| match judge("UPDATE", &class(&items), &stored).unwrap() {
+        Answer::Denied(denial) => denial.message.matches("spec.resources[").count(),
+        _ => 0,
+    };
+
+    assert_eq!(refused_paths(json!([map("b"), denied("old")])), 0);
+    assert_eq!(refused_paths(json!([denied("old"), denied("new")])), 1);
+    assert_eq!(refused_paths(json!([denied("renamed"), map("a")])), 1);
+    assert_ne!(refused_paths(json!([denied("old"), map("a"), map("a")])), 0);
+
+    let mut restored = stored.clone();
+    restored["metadata"]["finalizers"] = json!([nsclass_shared::names::FINALIZER]);
+    assert!(!matches!(judge("CREATE", &restored, &json!(null)).unwrap(), Answer::Denied(_)));
+    denial(judge("CREATE", &stored, &json!(null)));
+}
+
+#[test]
+fn c19_a_guardrail_reads_keys_of_tenants_only_in_its_labels_and_annotations() {
+    let quota = |note: &str, cpu: &str| {
+        let metadata = json!({ "name": "compute", "annotations": { "note": note } });
+        class(
+            &json!([{ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": { "hard": { "cpu": cpu } } }]),
+        )
+    };
+    let of_tenant = r#"{{ .Namespace.Labels.cpu | default "4" }}"#;
+
+    let refusal = denial(judge("CREATE", &quota("", of_tenant), &json!(null))).message;
+    assert!(refusal.contains("spec.hard.cpu") && refusal.contains("add cpu to policy.guardedKeys"), "{refusal}");
+
+    let guarded = quota(of_tenant, "{{ .Namespace.Labels.var.nsclass.io/cpu }}");
+    assert!(!matches!(judge("CREATE", &guarded, &json!(null)).unwrap(), Answer::Denied(_)));
+}

@@ -176,21 +176,29 @@ fn validate(items: &Items, kinds: &KindTable, guarded: &GuardedKeys) -> Result<(
         let selector = Selector::with_patterns(&selector).map_err(|error| error.to_string())?;
         let is_unguarded = |key: &&str| !guarded.trusts(&Variable::NamespaceLabel((*key).to_owned()));
         if let Some(key) = selector.keys().find(is_unguarded) {
-            return Err(format!(
-                "it matches the label {key}, which tenants can set; add {key} to the value policy.guardedKeys, and import the \
-                 rule with --guarded-key {key}"
-            ));
+            return Err(tenants_can_set("it matches the label", key));
         }
     }
 
     let spec = json!({ "resources": classes::resources(items, SelectorOn::Items) });
     let class = ReadClass::of_value("imported", spec).map_err(|error| error.to_string())?;
+    if let Some(key) = class.compiled.items().iter().find_map(|item| item.keys_of_tenants(guarded).next()?.1.key()) {
+        return Err(tenants_can_set("its guardrail reads the key", key));
+    }
+
     let policy = Policy::new(&[], &[], &permits(items)).map_err(|error| error.to_string())?;
     let findings = class.validate(&policy, &|gvk: &Gvk| scope(kinds, gvk), guarded);
     match findings.into_iter().find(Finding::is_error) {
         Some(Finding { message, remedy, .. }) => Err(format!("{message}; {remedy}")),
         None => Ok(()),
     }
+}
+
+fn tenants_can_set(what: &str, key: &str) -> String {
+    format!(
+        "{what} {key}, which tenants can set; add {key} to the value policy.guardedKeys, and import the rule with \
+         --guarded-key {key}"
+    )
 }
 
 /// Refuses a rule for which the class has no room, or that can give a namespace an object of an earlier rule.

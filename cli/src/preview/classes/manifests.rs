@@ -156,7 +156,7 @@ impl Classes<'_> {
         if let Some(known) = lock(&self.general).get(&key) {
             return known.clone();
         }
-        let any = Target { name, uid, labels: namespace.labels(), binding: None };
+        let any = Target { name, uid, ..Target::of(namespace, None) };
         let state = version.state(any, &self.environment.lookups(namespace), &self.environment.settings, None);
         let ClassState::Accepted(_, rendering) = state else { return Arc::default() };
         let own = General::new(rendering.namespace_metadata.manifest(name).into());

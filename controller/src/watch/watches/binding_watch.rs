@@ -59,6 +59,7 @@ impl BindingWatch {
     /// Records the newest version of a binding. Returns its class.
     fn record(&mut self, context: &Context, namespace: &str) -> String {
         context.homes.on_change(namespace, None);
+        crate::namespace::home::on_change(context, namespace);
 
         let instance = &context.settings().config.instance;
         let classes = context.bindings.read(namespace, |binding| {

@@ -13,7 +13,7 @@
 {{- end -}}
 {{- $more := dict -}}
 {{- if eq $file "optional/require-class" }}{{ $more = $values.policies.requireClass }}{{ end -}}
-{{- if eq $file "optional/protect-first" }}{{ $more = include "nsclass.webhookSelector" (index . 0) | fromYaml }}{{ end -}}
+{{- if hasPrefix "optional/protect-" $file }}{{ $more = include "nsclass.webhookSelector" (index . 0) | fromYaml }}{{ end -}}
 {{- with $more.matchExpressions -}}
 {{- $_ := set $constraints.namespaceSelector "matchExpressions" (concat $constraints.namespaceSelector.matchExpressions .) -}}
 {{- end -}}

@@ -3,6 +3,7 @@
 {{- $files := list "bindings" "git-secrets" "marks" "namespace-class" "namespace-keys" "rule-authors" -}}
 {{- if ne .Values.policies.lock "None" }}{{ $files = append $files "lock" }}{{ end -}}
 {{- if kindIs "map" .Values.policies.requireClass }}{{ $files = append $files "optional/require-class" }}{{ end -}}
+{{- if eq .Values.policies.protectFirst "New" }}{{ $files = append $files "optional/protect-new" }}{{ end -}}
 {{- if eq .Values.policies.protectFirst "Enforce" }}{{ $files = append $files "optional/protect-first" }}{{ end -}}
 {{- range $file := $files }}
 {{- range (include "nsclass.documents" (list $ (printf "files/policies/%s.yaml" $file)) | fromYaml).documents }}

@@ -18,6 +18,7 @@ use crate::{
         trust,
         variables::Variables,
     },
+    names::HOME_LABEL,
     text::excerpt,
     validity::is_label_value,
 };
@@ -63,6 +64,16 @@ pub(super) fn unnamed_subjects<'i>(item: &'i CompiledItem<'_>, today: &Variables
     lacking.filter_map(|leaf| subject_of(&leaf.path)).collect()
 }
 
+/// The subjects that read the name of a home which is gone. Anybody can have that name now.
+pub(super) fn subjects_of_absent_home<'i>(item: &'i CompiledItem<'_>, variables: &Variables<'_>) -> Vec<&'i [Step]> {
+    if !variables.lacks_home() || item.gvk().group != RBAC_GROUP {
+        return Vec::new();
+    }
+    let reading =
+        item.leaves().iter().filter(|leaf| leaf.template.variables().any(|read| read.key() == Some(HOME_LABEL)));
+    reading.filter_map(|leaf| subject_of(&leaf.path)).collect()
+}
+
 /// The subjects that an item names, each rendered alone. The keys count as they are, so a stricter declaration removes
 /// no subject. A list that cannot be read has its `recorded` elements. `None` if the subjects are too large for an
 /// object.
@@ -76,6 +87,9 @@ pub(super) fn named_subjects(
     let mut bytes_left = MAX_OBJECT_BYTES;
     for (index, subject) in manifest["subjects"].as_array().into_iter().flatten().enumerate() {
         let path = FieldPath::of(["subjects"]).then(Step::Index(index));
+        if subjects_of_absent_home(item, today).contains(&path.steps()) {
+            continue;
+        }
         let list = item.repeated_lists().find(|(repeat, _)| repeat.path == path).map(|(_, list)| list);
         let elements = list.map(|list| list.in_order(today).ok().or_else(|| list.in_order(recorded?).ok()));
         let views = match &elements {

@@ -18,7 +18,7 @@ use super::{
     attempt::{Cause, FailedItem, Rejection, RenderAttempt},
     name,
     object::{self, Made},
-    unnamed, values,
+    peers, unnamed, values,
 };
 use crate::{
     class::{
@@ -221,7 +221,8 @@ impl<'a> Renderer<'a> {
                 Vec::new()
             };
             kept = keys.render_with_recorded(old_keys.iter().chain(&tenant_keys).copied());
-            let has_old_guarded_keys = old_keys.iter().any(|key| self.guarded.trusts(key));
+            let has_old_guarded_keys =
+                old_keys.iter().any(|key| self.guarded.trusts(key) && !keys.only_names_lost_peers(key));
             fallback = Some(keys.fallback(&kept, has_old_guarded_keys));
             if !matches!(fallback, Some(Fallback::Updated { .. })) {
                 kept.object = None;
@@ -303,6 +304,17 @@ impl<'a> ItemKeys<'a> {
             .filter(|key| **key != Variable::Item);
         let bad_keys = renderer.bad_inputs(item).into_iter().flat_map(|input| &input.keys);
         missing_keys.chain(bad_keys).chain(self.unreadable_lists().flatten()).collect()
+    }
+
+    /// Whether nothing in the object reads this key any more, because its peers are left out.
+    fn only_names_lost_peers(&self, key: &Variable) -> bool {
+        let Self { item, today, in_binding: Some(recorded), .. } = self else { return false };
+        let lost = peers::lost(item, today, recorded);
+        let is_left_out = |leaf: &Leaf| lost.iter().any(|peer| leaf.path.below(peer).is_some());
+        let mut readers =
+            item.leaves().iter().filter(|leaf| leaf.template.variables().any(|read| read == key)).peekable();
+        let decides = item.condition_inputs().any(|input| input.keys.contains(key));
+        readers.peek().is_some() && readers.all(is_left_out) && !decides
     }
 
     fn has_recorded<'k>(&self, keys: impl IntoIterator<Item = &'k Variable>) -> bool {

@@ -10,9 +10,10 @@ use serde_json::{Value, json};
 
 use super::{
     RenderedObject,
-    access::{bad_label, bad_peer, refused_range, subject_of, unnamed_subjects},
+    access::{bad_label, bad_peer, refused_range, subject_of, subjects_of_absent_home, unnamed_subjects},
     cilium,
     emptied::EmptyRules,
+    peers,
 };
 use crate::{
     class::{
@@ -60,10 +61,18 @@ pub(super) struct Made {
     pub(super) kept_lists: Vec<(String, String)>,
 }
 
+/// What happens to one element of a list of the item.
+enum Change<'a> {
+    Repeat(&'a Repeat, &'a list::List),
+    LeaveOut(&'a Repeat),
+    RemovePeer,
+}
+
 /// Renders an item with these values.
 ///
 /// `today` is set only in the fallback of an item that gives access. Then the lists are today's if they can be
-/// read, and a label or an annotation that cannot be rendered is left out. So is a subject whose key is missing.
+/// read, and a label or an annotation that cannot be rendered is left out. So is a subject whose key is missing,
+/// and an allowed peer whose key was deleted.
 pub(super) fn make(
     item: &CompiledItem<'_>,
     kinds: &dyn Kinds,
@@ -75,7 +84,9 @@ pub(super) fn make(
     let empty_rules = EmptyRules::of(item, &manifest);
     let mut filler = Filler { item, kinds, bytes_left: Some(MAX_OBJECT_BYTES), made: Made::default(), empty_rules };
 
-    let subjects_without_key = today.map(|today| unnamed_subjects(item, today)).unwrap_or_default();
+    let lost_peers = today.map(|today| peers::lost(item, today, variables)).unwrap_or_default();
+    let mut subjects_without_key = today.map(|today| unnamed_subjects(item, today)).unwrap_or_default();
+    subjects_without_key.extend(subjects_of_absent_home(item, variables));
     for subject in &subjects_without_key {
         filler.empty_rules.take(&mut manifest, subject);
     }
@@ -96,14 +107,17 @@ pub(super) fn make(
     }
 
     let repeated_lists = item.repeated_lists().filter(|(repeat, _)| is_kept(&repeat.path));
-    let mut marked_elements: Vec<_> = repeated_lists.map(|(repeat, list)| (repeat, Some(list))).collect();
-    marked_elements.extend(kept_parts.left_out.iter().map(|element| (*element, None)));
-    marked_elements.sort_by_key(|(element, _)| &element.path);
+    let mut changes: Vec<_> =
+        repeated_lists.map(|(repeat, list)| (&repeat.path, Change::Repeat(repeat, list))).collect();
+    changes.extend(kept_parts.left_out.iter().map(|element| (&element.path, Change::LeaveOut(element))));
+    changes.extend(lost_peers.iter().filter(|peer| kept_parts.has(peer)).map(|peer| (peer, Change::RemovePeer)));
+    changes.sort_by_key(|(path, _)| *path);
     // From the end, so that the paths of the others stay right.
-    for (element, list) in marked_elements.into_iter().rev() {
-        match list {
-            Some(list) => filler.repeat(&mut manifest, element, list, variables, today),
-            None => filler.replace(&mut manifest, element, Vec::new()),
+    for (path, change) in changes.into_iter().rev() {
+        match change {
+            Change::Repeat(element, list) => filler.repeat(&mut manifest, element, list, variables, today),
+            Change::LeaveOut(element) => filler.replace(&mut manifest, element, Vec::new()),
+            Change::RemovePeer => _ = filler.splice(&mut manifest, path, Vec::new()),
         }
     }
 
@@ -355,23 +369,33 @@ impl Filler<'_> {
         }
     }
 
-    /// Puts these elements in the place of a marked one, and follows the rules for a list that this empties.
+    /// Puts these elements in the place of a marked one.
     fn replace(&mut self, manifest: &mut Value, repeat: &Repeat, elements: Vec<Value>) {
+        let may_allow_everything = self.splice(manifest, &repeat.path, elements);
+        if may_allow_everything {
+            self.refuse_empty(repeat);
+        }
+    }
+
+    /// Puts these elements in the place of the one at `path`, and follows the rules for a list that this empties. Returns
+    /// whether the list is empty, and has no such rule.
+    fn splice(&mut self, manifest: &mut Value, path: &FieldPath, elements: Vec<Value>) -> bool {
         let kind = self.item.gvk();
-        let path = &repeat.path;
-        let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
+        let Some((Step::Index(index), above)) = path.steps().split_last() else { return false };
         let allowing = self.empty_rules.allowing(manifest, path);
         let of_cilium = cilium::Allowing::at(kind, above, manifest);
-        let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
+        let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return false };
         siblings.splice(*index..=*index, elements);
 
-        if siblings.is_empty() && !(kind.group == RBAC_GROUP && path.matches(&["subjects", "*"])) {
-            match (allowing, of_cilium) {
-                (Some(part), _) => self.empty_rules.take(manifest, part),
-                (_, Some(list)) => _ = list.close(manifest),
-                _ => self.refuse_empty(repeat),
-            }
+        if !siblings.is_empty() || (kind.group == RBAC_GROUP && path.matches(&["subjects", "*"])) {
+            return false;
         }
+        match (allowing, of_cilium) {
+            (Some(part), _) => self.empty_rules.take(manifest, part),
+            (_, Some(list)) => _ = list.close(manifest),
+            _ => return true,
+        }
+        false
     }
 
     /// Fails the item because of an empty list, unless its author has asked for that.

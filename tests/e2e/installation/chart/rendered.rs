@@ -183,9 +183,16 @@ fn c67_pods_wait_only_in_the_scope_of_the_release() -> Result<()> {
     ensure!(selector["matchLabels"] == json!({ "tenant": "true" }), "{selector}");
     ensure!(selector["matchExpressions"][0] == json!({ "key": "nsclass.io/name", "operator": "Exists" }), "{selector}");
     ensure!(settings(&rendered)?.config.controller.mark_protected, "namespaces are not marked");
+
+    let by_default = Rendered::with(&[scope])?;
+    let policy = by_default.get("ValidatingAdmissionPolicy", "nsclass-protect-new")?;
+    ensure!(policy["spec"]["matchConstraints"]["namespaceSelector"] == *selector, "{policy}");
+    let controller = settings(&by_default)?.config.controller;
+    ensure!(controller.mark_protected && !controller.guardrails_first, "{controller:?}");
+
     let rendered = Rendered::with(&["policies.protectFirst=\"Mark\""])?;
     ensure!(settings(&rendered)?.config.controller.mark_protected, "namespaces are not marked");
-    ensure!(rendered.names().iter().all(|name| !name.ends_with("/nsclass-protect-first")), "{:?}", rendered.names());
+    ensure!(rendered.names().iter().all(|name| !name.contains("/nsclass-protect-")), "{:?}", rendered.names());
     Ok(())
 }
 

@@ -13,12 +13,13 @@ fn event() -> impl Strategy<Value = Event> {
     let set = |key: &'static str, values: &'static [&'static str]| {
         prop::option::weighted(0.8, select(values)).prop_map(move |value| Event::Set(key, value))
     };
-    let class = [0.8, 0.2, 0.15, 0.15].map(prop::bool::weighted).prop_map(
-        |[has_default, is_strict, is_broken, has_refused_quota]| Class {
+    let class = [0.8, 0.2, 0.15, 0.15, 0.3].map(prop::bool::weighted).prop_map(
+        |[has_default, is_strict, is_broken, has_refused_quota, orphans]| Class {
             has_default,
             is_strict,
             is_broken,
             has_refused_quota,
+            orphans,
         },
     );
     // A former home withdraws a key by emptying it (C112).
@@ -77,7 +78,7 @@ fn a_mistake_takes_nothing(before: &World, event: Event, after: &World) -> Vec<V
         Event::Edit(class) => after.bad_keys().len() > before.bad_keys().len() || class.is_broken,
         Event::Switch => !after.bad_keys().is_empty(),
         Event::LoseBinding | Event::Mistype => true,
-        Event::StartAgain => false,
+        Event::StartAgain | Event::Leave | Event::RestoreGrant => false,
     };
     // Otherwise the event can also end an earlier mistake.
     let is_mistake = is_mistake && before.is_ready();

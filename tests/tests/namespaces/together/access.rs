@@ -292,7 +292,7 @@ async fn c50_c51_c81_a_role_binding_that_is_left_behind_is_announced_listed_and_
 -> Result<()> {
     let world = open("c51-left").await?;
     let (name, mut orphaning) = (world.name("pay"), items(&[crew("view")]));
-    orphaning["onDelete"] = json!("Orphan");
+    orphaning["resources"][0]["metadata"]["annotations"] = json!({ "nsclass.io/on-delete": "Orphan" });
     follows(&world, "pay", &world.class("std", orphaning).await?).await?;
     let empty = world.class("empty", json!({ "namespaceMetadata": { "labels": { "a": "b" } } })).await?;
     world.join("pay", "empty").await?;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use nsclass_manifests::edit::new_file;
 use nsclass_shared::{
+    class::rights::RBAC_GROUP,
     names::{FROM_ANNOTATION, NAMESPACE_NAME_LABEL, ON_DELETE_ANNOTATION, WHEN_ANNOTATION},
     scope::Selector,
 };
@@ -187,7 +188,9 @@ fn class_yaml(name: &str, settings: &Value, rules: &[&Imported], selector_on: Se
         text.extend(["  ", &crate::escape::comment(&rule.title), "\n"]);
         for mut item in resources(&rule.items, selector_on) {
             // Kyverno never deletes these. `Orphan` on the class does not cover a `when` that no longer matches.
-            if !rule.synchronize {
+            // Access must end with its reason all the same.
+            let is_grant = item["apiVersion"].as_str().is_some_and(|version| version.starts_with(RBAC_GROUP));
+            if !rule.synchronize && !is_grant {
                 item["metadata"]["annotations"][ON_DELETE_ANNOTATION] = json!("Orphan");
             }
             push_list_entry(&mut text, &new_file(&item));

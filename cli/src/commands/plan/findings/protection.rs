@@ -16,7 +16,7 @@ use crate::{
     guardrails::{
         Objects,
         grant::Grant,
-        level::Level,
+        level::{Level, LevelVersion},
         limits::{Limits, Tightening, is_limit},
         object::{Topic, mistake},
         permissions::{self, Access, Holder, MAX_PERMISSIONS, Permission, Rules},
@@ -300,8 +300,15 @@ fn temporary<F: Ord>(mut found: Places<F>, lasting: &Places<F>, mark: impl Fn(F)
     found.into_iter().map(|(finding, namespaces)| (mark(finding), namespaces)).collect()
 }
 
-/// Says how the enforced level falls, if it does.
+/// Says how the enforced level or its version falls, if it does.
 fn fall(before: &BTreeMap<String, String>, after: &BTreeMap<String, String>) -> Option<String> {
     let [old, new] = [before, after].map(Level::of);
-    new.is_below(old).then(|| format!("the enforced level falls from {} to {}", old.in_words(), new.in_words()))
+    if new.is_below(old) {
+        return Some(format!("the enforced level falls from {} to {}", old.in_words(), new.in_words()));
+    }
+
+    // The level `privileged` has no checks in any version.
+    let [old_version, new_version] = [before, after].map(LevelVersion::of);
+    (old.rank() > Some(0) && new_version.is_below(old_version))
+        .then(|| format!("the version of the enforced level falls from {} to {}", old_version.0, new_version.0))
 }

@@ -118,7 +118,7 @@ async fn check_items(report: &mut Report, client: &Client, input: &Input, files:
     let changed = &input.edit.changed;
     let notes = &mut report.notes;
     let mut blocked = items::check(client, &*input.environment.kinds, stored, changed, &files.schemas, notes).await;
-    blocked.extend(items::wrong_values(stored, changed, &blocked, notes));
+    blocked.extend(items::wrong_values(stored, changed, &blocked, &input.environment.settings.guarded, notes));
     blocked.extend(items::missing_roles(&input.environment.roles, changed));
 
     let new_keys = counts::new_keys(stored, changed);

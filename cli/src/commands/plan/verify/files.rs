@@ -66,7 +66,7 @@ fn check_items(report: &mut Report, input: &Input, sides: &Sides) {
     let schemas = |gvk: &Gvk| if defined.has(gvk) { defined } else { &*SCHEMAS };
     let notes = &mut report.notes;
     let mut blocked = items::check_against(schemas, &*input.environment.kinds, stored, changed, defined, notes);
-    blocked.extend(items::wrong_values(stored, changed, &blocked, notes));
+    blocked.extend(items::wrong_values(stored, changed, &blocked, &input.environment.settings.guarded, notes));
     blocked.extend(counts::mistyped(&counts::new_keys(stored, changed), &sides.kinds.resources().collect()));
     report.add_blocked(blocked);
 }

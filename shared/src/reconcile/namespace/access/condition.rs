@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::{
     api::{LONGEST_MESSAGE, LostElement},
+    claims::HomeState,
     identity::ObjectIdentity,
     reconcile::namespace::{Refusal, live::role_binding::role_of},
     text::{excerpt, few, shell_word},
@@ -92,6 +93,19 @@ impl Remaining {
             details: "A namespace without a label under claims.nsclass.io/ does not pass that on. Change the key in this namespace too."
                 .to_owned(),
         }
+    }
+
+    pub(super) fn of_unserved_home(object: &ObjectIdentity, home: &str, state: HomeState) -> Self {
+        let (why, details) = if state == HomeState::Gone {
+            ("is gone", "Subjects that read nsclass.io/home are left out. Restore the home, or delete this namespace.")
+        } else {
+            (
+                "is out of scope, or belongs to another instance",
+                "Bring the home and this namespace under one instance, or change the keys in this namespace too.",
+            )
+        };
+        let fact = format!("{} does not follow the home {home}, which {why}.", object.readable());
+        Self { reason: FORMER_HOME, fact, details: details.to_owned() }
     }
 }
 

@@ -27,7 +27,7 @@ impl Situation {
 
     /// Whether this is a role binding that may only lose subjects, because the namespace is leaving its class.
     pub(crate) fn only_reduces(&self, object: &ObjectIdentity) -> bool {
-        self.switch.is_leaving_class && is_role_binding(object)
+        (self.switch.is_leaving_class && is_role_binding(object)) || self.switch.gaining.contains(object)
     }
 
     /// What names the subjects: the class, or else the revision that the namespace has.

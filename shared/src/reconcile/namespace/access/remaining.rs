@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use super::condition::{Excess, Holders, Remaining};
 use crate::{
+    claims::HomeState,
     class::{
         rank::Rank,
         render::{Fallback, gives_access},
@@ -99,12 +100,15 @@ impl PassResult<'_> {
         }
     }
 
-    /// A grant that follows the keys of its namespace, although one of them is no longer that of the home.
+    /// A grant that follows the keys of its namespace, although these no longer follow the home.
     fn of_former_home(&self, record: &ObjectRecord) -> Option<Remaining> {
         let keys = &self.situation.keys;
         let is_in_effect = record.state.uid().is_some() && record.lifecycle.fate() == Fate::Keep;
         if !is_in_effect {
             return None;
+        }
+        if record.rank() == Rank::Grant && keys.home_state != HomeState::Served {
+            return Some(Remaining::of_unserved_home(&record.identity, keys.home.as_ref()?, keys.home_state));
         }
         let key = keys.of_former_home.get(&record.identity)?;
         Some(Remaining::of_former_home(&record.identity, keys.home.as_ref()?, key))

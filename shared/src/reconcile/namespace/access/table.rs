@@ -25,7 +25,7 @@ use Access::{Delete, Follow, Hold, Hurry, Reduce, Replace, Report, Withdraw};
 pub(crate) enum Access {
     /// Nothing changes.
     Hold,
-    /// The grant is deleted at once. Only the annotation `Orphan` of its item keeps it.
+    /// The grant or copy is deleted at once. Only the annotation `Orphan` of its item keeps it.
     Withdraw,
     /// The grant leaves its class without waiting for the pace.
     Hurry,
@@ -48,6 +48,7 @@ const ACCESS: &[AccessRule] = &[
     // Before the writes: a subject that is no longer named loses its access at once.
     (is_on_hold, Hold),
     (keys_no_longer_give_it, Withdraw),
+    (is_copy_of_other_source, Withdraw),
     (may_not_wait_for_its_turn, Hurry),
     (mistyped_grant_after_key_change, Hurry),
     // A tenant can make a new object fail, and so make a removal wait. That keeps no grant (class.md C36).
@@ -121,6 +122,14 @@ fn keys_no_longer_give_it(case: &AccessCase<'_>) -> bool {
     situation.access(intent).is_some_and(|access| access.no_longer_gives(record))
 }
 
+/// A copy of a credential gives access too. Its record remembers the withdrawal until it is gone or wanted again.
+fn is_copy_of_other_source(case: &AccessCase<'_>) -> bool {
+    let AccessCase::Recorded(RecordedGrant { record, situation, intent, .. }) = case else { return false };
+    let is_wanted = || intent.rendering().is_some_and(|class| class.has(&record.identity));
+    situation.items.of_other_source.contains(&record.identity)
+        || (record.is_withdrawn && record.rank() == Rank::Plain && !is_wanted())
+}
+
 /// A grant waits only together with the large removal that it is a part of. It does not after a guarded key has
 /// changed, because no revision says any more which keys it was built from.
 fn may_not_wait_for_its_turn(case: &AccessCase<'_>) -> bool {
@@ -134,7 +143,7 @@ fn may_not_wait_for_its_turn(case: &AccessCase<'_>) -> bool {
     record.rank() == Rank::Grant
         && (situation.keys.has_changed || (*removal_waits && !waits))
         && has_left()
-        && !record.is_orphaned(situation, intent.on_delete())
+        && !record.is_orphaned(situation, intent)
 }
 
 /// An item with a typo in its kind keeps its grant only while the keys stay. In a switch, the new class cannot tell
@@ -186,7 +195,12 @@ impl ObjectRecord {
         if access == Withdraw && !matches!(self.lifecycle.retention, Retention::Fixed(_)) {
             self.lifecycle.retention = Retention::Fixed(OnDelete::Delete);
         } else if (access == Hurry || !self.is_withdrawn) && situation.spared.contains(&self.identity) {
-            self.lifecycle.retention.record(OnDelete::Orphan, situation.observed.bound_class());
+            if self.rank() == Rank::Grant && intent.has_class() {
+                // Only the annotation of its item spares such a grant.
+                self.lifecycle.retention = Retention::Fixed(OnDelete::Orphan);
+            } else {
+                self.lifecycle.retention.record(OnDelete::Orphan, situation.observed.bound_class());
+            }
         }
     }
 
@@ -198,11 +212,11 @@ impl ObjectRecord {
     /// Whether the namespace is leaving its class, and keeps this object. A user who takes a namespace out of a class
     /// often removes its keys too, and `Orphan` promises that this changes nothing.
     pub(crate) fn leaves_as_it_is(&self, situation: &Situation, intent: &Intent) -> bool {
-        matches!(intent, Intent::LeaveLater(_, departure) if self.is_orphaned(situation, departure.on_delete))
+        matches!(intent, Intent::LeaveLater(..)) && self.is_orphaned(situation, intent)
     }
 
-    fn is_orphaned(&self, situation: &Situation, of_class: OnDelete) -> bool {
-        situation.spared.contains(&self.identity) || Recorded::Object(self).on_delete(of_class) == OnDelete::Orphan
+    fn is_orphaned(&self, situation: &Situation, intent: &Intent) -> bool {
+        situation.spared.contains(&self.identity) || Recorded::Object(self).on_delete(intent) == OnDelete::Orphan
     }
 }
 

@@ -87,11 +87,16 @@ impl Intent {
         if let Self::Converge(goal) = self { Some(&goal.rendering) } else { None }
     }
 
+    /// Whether the namespace has a class or asks for one, so that it is not left without any.
+    pub(crate) fn has_class(&self) -> bool {
+        matches!(self, Self::Converge(_) | Self::Hold(..))
+    }
+
     /// The `onDelete` for what leaves the namespace and has none of its own.
     pub(crate) fn on_delete(&self) -> OnDelete {
         match self {
             Self::Converge(goal) => goal.departing,
-            Self::LeaveNow(_, departure) => departure.on_delete,
+            Self::LeaveNow(_, departure) | Self::LeaveLater(_, departure) => departure.on_delete,
             // The outside objects of a deleted namespace go whatever its class says, or a new namespace with that name
             // would inherit them.
             _ => OnDelete::Delete,

@@ -4,7 +4,10 @@
 //! repaired to the own revision. Objects that give *access*, such as role bindings and network policies, still follow
 //! the guarded keys of the namespace, so that a group that is removed from a key loses its access.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use super::version::{History, Lookups, Target, Version};
 use crate::{
@@ -13,7 +16,10 @@ use crate::{
     class::{CompiledClass, render::gives_access, rights::RBAC_GROUP, template::Variable},
     config::Settings,
     identity::{GroupKind, Gvk, ObjectIdentity},
-    reconcile::namespace::{ClassState, Desired, Rendering, is_role_binding},
+    reconcile::namespace::{
+        ClassState, Desired, Rendering, is_role_binding,
+        live::role_binding::{names, subjects},
+    },
 };
 
 /// The class of a binding, as it was last applied.
@@ -104,6 +110,34 @@ impl OwnRevision {
         }
         rendering.values = narrow_rendering.values;
         Some(rendering)
+    }
+
+    /// Finds the role bindings in `access` that have a subject which the recorded keys do not name. The lists of subjects
+    /// in its values lose their additions, so that the next pass finds the same.
+    pub(super) fn find_gaining(
+        &self,
+        access: &mut Rendering,
+        target: Target<'_>,
+        lookups: &Lookups<'_>,
+        settings: &Settings,
+    ) -> BTreeSet<ObjectIdentity> {
+        let Some(status) = target.binding.and_then(|binding| binding.status.as_ref()) else { return BTreeSet::new() };
+        let narrowed = self.class.without_additions(&status.values, &target.variables(lookups, ""));
+        let grants = self.class.items().iter().filter(|item| item.gvk().group == RBAC_GROUP);
+        for key in grants.flat_map(|item| item.holders()).map(ToString::to_string) {
+            match narrowed.get(&key) {
+                Some(value) => access.values.insert(key, value.clone()),
+                None => access.values.remove(&key),
+            };
+        }
+
+        let recorded = target.as_recorded(&self.class, lookups, settings);
+        let gains = |binding: &&Desired| {
+            let before = recorded.iter().find(|before| before.identity == binding.identity);
+            let is_new = |subject| before.is_none_or(|before| !names(&before.manifest, subject));
+            !target.has_applied(binding) && subjects(&binding.manifest).iter().any(is_new)
+        };
+        access.desired.iter().chain(access.updated()).filter(gains).map(|binding| binding.identity.clone()).collect()
     }
 
     /// The access that it gives with today's keys. The values are the recorded ones, with today's lists and peers.

@@ -90,6 +90,23 @@ impl Observed {
         self.binding.as_ref().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty())
     }
 
+    /// Whether no whole class was applied since the binding was made, or there is no binding.
+    pub(crate) fn is_binding_new(&self) -> bool {
+        self.status().is_none_or(|status| status.revision.is_none())
+    }
+
+    /// Whether the namespace is being left without a class: it has lost its label, or its class is deleted.
+    pub(crate) fn loses_its_class(&self) -> bool {
+        let is_deleted = self.status().and_then(|status| status.objects_go.as_ref()).is_some_and(|go| go.class_deleted);
+        match &self.requested {
+            None => true,
+            Some((class, _)) if Some(&**class) != self.bound_class() => false,
+            Some((_, state)) => {
+                matches!(state, ClassState::Deleting(_)) || (is_deleted && matches!(state, ClassState::Absent))
+            }
+        }
+    }
+
     /// Whether the pass may change the objects and fields of a namespace that stays. It may not while the namespace is
     /// suspended or waits for a licence, except to let it leave its class.
     pub(crate) fn allows_writes(&self, intent: &Intent) -> bool {

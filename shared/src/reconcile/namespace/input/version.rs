@@ -9,6 +9,7 @@ use kube::{ResourceExt, core::DynamicObject};
 use crate::{
     api::{BindingStatus, ClassStatus, NamespaceClassBinding, OnDelete, Revision},
     catalog::{Catalog, ClassFacts, ParsedClass, has_finalizer},
+    claims::HomeState,
     class::{
         CompiledClass, CompiledItem, Leaf,
         copy::Sources,
@@ -41,6 +42,8 @@ pub struct Target<'a> {
     pub labels: &'a BTreeMap<String, String>,
     /// What the binding says, if there is one.
     pub binding: Option<&'a NamespaceClassBinding>,
+    /// The state of its home, if a claim has created it.
+    pub home: HomeState,
 }
 
 /// What the caller looks up for a class.
@@ -401,7 +404,7 @@ impl<'a> Target<'a> {
     pub fn of(namespace: &'a WatchedNamespace, binding: Option<&'a NamespaceClassBinding>) -> Self {
         let [name, uid] =
             [&namespace.metadata.name, &namespace.metadata.uid].map(|field| field.as_deref().unwrap_or_default());
-        Self { name, uid, labels: namespace.labels(), binding }
+        Self { name, uid, labels: namespace.labels(), binding, home: HomeState::default() }
     }
 
     /// The objects of the bound class with the values of its last successful rendering.
@@ -415,6 +418,7 @@ impl<'a> Target<'a> {
     /// Its variables as they are today, for an item of this class.
     pub fn variables(self, lookups: &Lookups<'a>, class: &'a str) -> Variables<'a> {
         Variables::live(self.name, self.uid, self.labels, lookups.annotations, class)
+            .with_absent_home(self.home == HomeState::Gone)
     }
 
     /// The class whose objects it has.

@@ -7,7 +7,10 @@
 //! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A
 //! new feature of classes is an input here, and an event of the histories in `tests/histories`.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -29,6 +32,7 @@ use super::{
 use crate::{
     api::NamespaceClassBinding,
     catalog::{Catalog, Successor, class_of, is_deselected, is_suspended, successor},
+    claims::HomeState,
     class::{CompiledClass, inputs::BadValue, rank::Rank, template::Variable},
     config::Settings,
     identity::ObjectIdentity,
@@ -199,6 +203,12 @@ impl<'a> Wanted<'a> {
         Self { target: self.target.map(|target| Target { labels, ..target }), ..self }
     }
 
+    /// Takes the state of the home into account. Without this call, the home counts as served.
+    #[must_use]
+    pub fn with_home(self, home: HomeState) -> Self {
+        Self { target: self.target.map(|target| Target { home, ..target }), ..self }
+    }
+
     /// Whether a class of the namespace is being deleted, so that [`Lookups::definition_is_going`] matters.
     pub fn has_deleted_class(&self) -> bool {
         matches!(self.former_class, Some(ClassState::Deleting(_)))
@@ -217,12 +227,19 @@ impl<'a> Wanted<'a> {
             _ => None,
         };
         let own_revision = if applied_class.is_none() { self.own.as_ref() } else { None };
-        let own_access = own_revision.and_then(|own| self.own_access(own, lookups, latest.as_deref()));
+        let mut own_access = own_revision.and_then(|own| self.own_access(own, lookups, latest.as_deref()));
 
         let exceptions = self.exceptions(lookups);
         let status = subject.binding.and_then(|binding| binding.status.as_ref());
         let state = requested.state.map(|(name, state)| (name, exceptions.taken_out_of(state, status)));
         let observed = self.observed(state, own_revision, lookups, runtime, now);
+
+        let gaining = match (own_revision, &mut own_access, target) {
+            (Some(own), Some(access), Some(target)) if observed.loses_its_class() => {
+                own.find_gaining(access, target, lookups, settings)
+            }
+            _ => BTreeSet::new(),
+        };
 
         let class = applied_class.or(own_revision.map(|own| &*own.class));
         let managed = subject.namespace.zip(target).map(|(namespace, target)| Managed {
@@ -244,6 +261,7 @@ impl<'a> Wanted<'a> {
             items: Items {
                 failed: managed.map(|managed| items::failed(managed, &keys.bad_values)).unwrap_or_default(),
                 left_their_list: leftovers.left_their_list,
+                of_other_source: leftovers.of_other_source,
                 sources: managed.map(items::sources).unwrap_or_default(),
             },
             elsewhere: managed.map(Elsewhere::of).unwrap_or_default(),
@@ -254,6 +272,7 @@ impl<'a> Wanted<'a> {
             switch: Switch {
                 own_access: own_access.map(Arc::new),
                 is_leaving_class: own_revision.is_some() && self.requests_another_class(),
+                gaining,
                 waiting: requested.waiting_switch,
                 successor: self.successor(),
             },

@@ -3,7 +3,8 @@
 
 use super::{Pass, Stop};
 use crate::{
-    api::Host,
+    api::{Host, MAX_INVENTORY, conditions, get_condition},
+    class::rank::Rank,
     identity::ObjectIdentity,
     reason::Reason,
     reconcile::namespace::{
@@ -17,7 +18,8 @@ use crate::{
     },
 };
 
-/// Limits how many objects one pass reads that have our marks, but are in neither the binding nor the class.
+/// Limits how many objects one pass reads that have our marks, but are in neither the binding nor the class. Grants do not
+/// count.
 const MAX_UNRECORDED: usize = 10;
 
 /// Reads the hosts whose fields may need a change, and the objects that may have our marks without a complete record.
@@ -39,17 +41,31 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<ReadResult
         Ok(Some(live)) => live.ownership(None, identity, &observed.name, "") == Ownership::Ours,
         _ => false,
     };
-    for object in unrecorded.iter().filter(|object| is_ours(&object.identity)) {
+    // A grant is recorded instead, because it holds no data.
+    for object in unrecorded.iter().filter(|object| !is_grant(object) && is_ours(&object.identity)) {
         let message =
             "it has the operator's marks, but is not in the class; it is kept, because it may be restored data";
         pass.fail(Some(&object.identity), Reason::Unrecorded, message.to_owned());
     }
-    if observed.binding.is_none() && lost.iter().any(|object| is_ours(&object.identity)) {
-        // An object with our marks shows that the namespace once had a binding.
-        pass.progress.report.lost = true;
-    }
+    // An object with our marks shows that the namespace once had a binding.
+    let has_found_objects = observed.binding.is_none() && lost.iter().any(|object| is_ours(&object.identity));
+    pass.progress.report.lost |= has_found_objects || search_is_due(observed, pass.intent());
     pass.progress.report.failures.extend(known_problems(situation, pass.intent()));
     Ok(found)
+}
+
+/// Whether the binding was made while the namespace was suspended or its class invalid, and that is over. No object was read
+/// then, so it is unknown whether an earlier binding was lost (class.md C45).
+fn search_is_due(observed: &Observed, intent: &Intent) -> bool {
+    let ready = observed.status().and_then(|status| get_condition(&status.conditions, conditions::READY));
+    let was_on_hold = |reason: &Reason| ready.is_some_and(|ready| ready.reason == reason.as_str());
+    observed.is_binding_new()
+        && intent.rendering().is_some_and(|class| class.partial.is_none())
+        && [Reason::Suspended, Reason::ClassInvalid].iter().any(was_on_hold)
+}
+
+fn is_grant(object: &ObjectRef) -> bool {
+    Rank::of(&object.identity.group, &object.identity.kind) == Rank::Grant
 }
 
 fn hosts_to_read(observed: &Observed, intent: &Intent) -> Vec<ObjectRef> {
@@ -119,29 +135,29 @@ pub(super) fn is_quota(object: &ObjectIdentity) -> bool {
     object.group.is_empty() && object.kind == "ResourceQuota"
 }
 
-/// The objects that a watch saw with our marks, although neither the binding nor the class has them. They are never
-/// deleted.
+/// The objects that a watch saw with our marks, although neither the binding nor the class has them. In a namespace that
+/// leaves its class, only the grants count.
 fn unrecorded(situation: &Situation, intent: &Intent) -> Vec<ObjectRef> {
-    let Some(rendering) = intent.rendering() else { return Vec::new() };
-    if rendering.partial.is_some() {
-        // Only a part of the class is known.
-        return Vec::new();
-    }
+    let observed = &situation.observed;
+    let class = intent.rendering().filter(|rendering| rendering.partial.is_none());
+    let is_leaving =
+        matches!(intent, Intent::LeaveLater(..) | Intent::LeaveNow(..)) && observed.bound_class().is_some();
 
-    let is_known = |object: &ObjectIdentity| {
-        situation.exceptions.covers_object(object)
-            || situation.observed.status().is_some_and(|status| status.inventory.iter().any(|entry| entry.is(object)))
-            || rendering.has(object)
-            || rendering.waiting.iter().any(|item| item.is_named(object))
+    let counts = |object: &&ObjectRef| {
+        let identity = &object.identity;
+        let is_known = situation.exceptions.covers_object(identity)
+            || observed.status().is_some_and(|status| status.inventory.iter().any(|entry| entry.is(identity)));
+        let is_left_over = match class {
+            Some(class) if is_grant(object) => !class.has(identity),
+            Some(class) => !class.has(identity) && !class.waiting.iter().any(|item| item.is_named(identity)),
+            None => is_leaving && is_grant(object),
+        };
+        !is_known && is_left_over
     };
-    situation
-        .observed
-        .unrecorded
-        .iter()
-        .filter(|object| !is_known(&object.identity))
-        .take(MAX_UNRECORDED)
-        .cloned()
-        .collect()
+    let (grants, others): (Vec<_>, Vec<_>) = observed.unrecorded.iter().filter(counts).cloned().partition(is_grant);
+    let room = MAX_INVENTORY.saturating_sub(observed.status().map_or(0, |status| status.inventory.len()));
+    let room = room.saturating_sub(class.map_or(0, |class| class.desired.len()));
+    grants.into_iter().take(room).chain(others.into_iter().take(MAX_UNRECORDED)).collect()
 }
 
 /// Why the class, or items of it, cannot be applied.

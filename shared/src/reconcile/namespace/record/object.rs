@@ -19,7 +19,7 @@ pub(crate) struct ObjectRecord {
     pub(crate) lifecycle: Lifecycle,
     /// It was there before its class, or may have been. Stored as `found`.
     pub(crate) was_found: bool,
-    /// It is a grant that goes whatever else is wrong. Stored as `revoked`.
+    /// It is a grant or copy that goes whatever else is wrong. Stored as `revoked`.
     pub(crate) is_withdrawn: bool,
     /// It is in another namespace than that of the binding.
     pub(crate) is_elsewhere: bool,

@@ -221,7 +221,7 @@ fn is_orphaned_volume_claim(case: &Case<'_>) -> bool {
 
 /// See [`Recorded::on_delete`].
 fn is_orphaned(case: &Case<'_>) -> bool {
-    case.record.on_delete(case.intent.on_delete()) == OnDelete::Orphan
+    case.record.on_delete(case.intent) == OnDelete::Orphan
 }
 
 fn namespace_is_deleted(case: &Case<'_>) -> bool {
@@ -248,21 +248,24 @@ pub(crate) enum Recorded<'a> {
 }
 
 impl<'a> Recorded<'a> {
-    /// Whether it is deleted or stays when it leaves a class with this `onDelete`. What is recorded overrides the
-    /// class. An object that was there before its class is deleted only if its item says so.
+    /// Whether it is deleted or stays when it leaves its class. What is recorded overrides the class. In two cases only
+    /// its item has a say: an object that was there before its class stays, and a grant goes while the namespace has a
+    /// class, which then says who has access.
     ///
     /// `access/table.rs` and `update.rs` record it: `Delete` for a withdrawn grant, unless its item has an annotation;
     /// else `Orphan` for what is [spared](crate::reconcile::namespace::Situation::spared); else the annotation of the item, or what the
     /// class said when the object left it.
-    pub(crate) fn on_delete(self, of_class: OnDelete) -> OnDelete {
+    pub(crate) fn on_delete(self, intent: &Intent) -> OnDelete {
         let retention = &self.lifecycle().retention;
         let was_found = matches!(self, Self::Object(object) if object.was_found);
+        let is_of_item = matches!(retention, Retention::Fixed(_));
         match retention.rule() {
             _ if self.is_default_account() => OnDelete::Orphan,
-            _ if was_found && !matches!(retention, Retention::Fixed(_)) => OnDelete::Orphan,
+            _ if was_found && !is_of_item => OnDelete::Orphan,
+            _ if self.rank() == Rank::Grant && intent.has_class() && !is_of_item => OnDelete::Delete,
             Some(recorded) => recorded,
             None if self.is_volume_claim() => OnDelete::Orphan,
-            None => of_class,
+            None => intent.on_delete(),
         }
     }
 

@@ -13,7 +13,7 @@ use crate::{
     class::rank::Rank,
     identity::ObjectIdentity,
     reason::Reason,
-    reconcile::namespace::{Convergence, Intent, Observed, Ownership, Situation},
+    reconcile::namespace::{Convergence, Intent, ObjectRef, Observed, Ownership, Situation},
 };
 
 impl Records {
@@ -40,9 +40,7 @@ impl Records {
         }
 
         records.decide(situation, intent, obstacles);
-        if let Intent::Converge(goal) = intent {
-            records.remember_class_of_stale(observed, goal);
-        }
+        records.remember_class_of_stale(observed, intent);
         records.note_values(situation, intent);
         records.note_lost_elements(situation, intent);
 
@@ -63,9 +61,7 @@ impl Records {
         }
         self.set_removal_begun(false);
         self.decide(situation, intent, obstacles);
-        if let Intent::Converge(goal) = intent {
-            self.remember_class_of_stale(&situation.observed, goal);
-        }
+        self.remember_class_of_stale(&situation.observed, intent);
     }
 
     /// The values with which the next pass compares the keys.
@@ -100,8 +96,8 @@ impl Records {
         }
     }
 
-    /// Records the objects of ours that were found: those that an interrupted pass has created, and those of a lost
-    /// binding.
+    /// Records the objects of ours that were found: those that an interrupted pass has created, those of a lost
+    /// binding, and the grants that a restore has brought back.
     fn note_found(&mut self, found: &ReadResults, situation: &Situation) {
         let home = &situation.observed.name;
         let state_of = |object: &ObjectIdentity| match found.get(object) {
@@ -114,7 +110,8 @@ impl Records {
         for object in self.objects.iter_mut().filter(|object| object.state == State::Reserved) {
             object.state = state_of(&object.identity).unwrap_or(State::Reserved);
         }
-        for object in situation.failed_access() {
+        let is_grant = |object: &&ObjectRef| Rank::of(&object.identity.group, &object.identity.kind) == Rank::Grant;
+        for object in situation.failed_access().iter().chain(situation.observed.unrecorded.iter().filter(is_grant)) {
             if let (None, Some(state)) = (self.object(&object.identity), state_of(&object.identity)) {
                 self.objects.push(ObjectRecord { state, ..ObjectRecord::new(object, home) });
             }
@@ -213,7 +210,8 @@ impl Records {
 
     /// Records the `onDelete` and the pace of what is stale. In the next pass, the binding no longer names the class
     /// that it is from.
-    fn remember_class_of_stale(&mut self, observed: &Observed, goal: &Convergence) {
+    fn remember_class_of_stale(&mut self, observed: &Observed, intent: &Intent) {
+        let Intent::Converge(goal) = intent else { return };
         if goal.rendering.partial.is_some() {
             return;
         }
@@ -241,11 +239,11 @@ impl Records {
         for object in
             self.objects.iter_mut().filter(|record| is_decided(&record.lifecycle) && !record.lifecycle.is_exception)
         {
-            let rule = Recorded::Object(object).on_delete(goal.departing);
+            let rule = Recorded::Object(object).on_delete(intent);
             remember(&mut object.lifecycle, rule);
         }
         for field in self.fields.iter_mut().filter(|field| is_decided(&field.lifecycle)) {
-            let rule = Recorded::Field(field).on_delete(goal.departing);
+            let rule = Recorded::Field(field).on_delete(intent);
             remember(&mut field.lifecycle, rule);
         }
     }

@@ -8,13 +8,14 @@ use serde_json::json;
 
 use super::world::{
     APP, Class, Event,
-    Event::{Edit, LoseBinding, Mistype, Set, StartAgain, Switch},
+    Event::{Edit, Leave, LoseBinding, Mistype, RestoreGrant, Set, StartAgain, Switch},
     TEAM, UNREADABLE, World,
 };
 
 const STRICT: Event = Edit(Class { is_strict: true, ..Class::FIRST });
 const NO_DEFAULT: Event = Edit(Class { has_default: false, ..Class::FIRST });
 const BROKEN: Event = Edit(Class { is_broken: true, ..Class::FIRST });
+const ORPHANS: Event = Edit(Class { orphans: true, ..Class::FIRST });
 const REFUSED_QUOTA: Event = Edit(Class { has_refused_quota: true, ..Class::FIRST });
 
 /// The groups are `a` and `b` at first, and the peers `p` and `q`. This removes `a`, and adds `c`.
@@ -26,6 +27,8 @@ const BAD_CPU: Event = Set("cpu", Some("lots"));
 const NO_TEAM: Event = Set(TEAM, None);
 const NO_APP: Event = Set(APP, None);
 const PROBE: Event = Set("probe", Some("true"));
+const SUSPEND: Event = Set("nsclass.io/suspend", Some("true"));
+const NO_PARTNER: Event = Set("partner", None);
 const NEW_PARTNER: Event = Set("partner", Some("new"));
 
 /// Events, an object, and its subjects or peers afterwards, with "alert" if `AccessRemains` names it.
@@ -52,11 +55,7 @@ const ORDINARY: &[Row] = &[
         "a",
         &[(&[Set("admins", Some("- b"))], "one-team", "a b x alert"), (&[BAD_LIST], "one-team", "a b x alert")],
     ),
-    (
-        "You remove the group while the namespace is suspended.",
-        "a",
-        &[(&[Set("nsclass.io/suspend", Some("true")), SWAP], "one-team", "a b x")],
-    ),
+    ("You remove the group while the namespace is suspended.", "a", &[(&[SUSPEND, SWAP], "one-team", "a b x")]),
     (
         "You remove the group, and the role binding is an exception in this namespace.",
         "a",
@@ -96,6 +95,21 @@ const ORDINARY: &[Row] = &[
             (&[BAD_CPU, Switch, Set("admins", Some("b"))], "one-team", "b x alert"),
         ],
     ),
+    (
+        "You give the namespace another class. The group had a role from the old class, which says `onDelete: Orphan`.",
+        "a",
+        &[(&[ORPHANS, Switch], "one-team", ""), (&[ORPHANS, Mistype, Leave, Switch, Switch], "one-debug", "")],
+    ),
+    (
+        "You add the group while the namespace is leaving its class.",
+        "c",
+        &[
+            (&[Leave, SWAP], "one-team", "b x"),
+            (&[Mistype, SWAP, Leave], "one-team", "b x"),
+            (&[Leave, Set("admins", Some("a,b,c")), Set("lead", Some("c"))], "one-team", "a b"),
+        ],
+    ),
+    ("A restore brings back a role binding that the class no longer has.", "a", &[(&[RestoreGrant], "restored", "")]),
     (
         "The namespace gets its first class, and the API server refuses the quota of that class.",
         "a",
@@ -150,6 +164,11 @@ const RARE: &[Row] = &[
         ],
     ),
     (
+        "the binding is lost during a suspension, and `when` of a role binding stops matching",
+        "a",
+        &[(&[SUSPEND, LoseBinding, Set("env", Some("prod")), Set("nsclass.io/suspend", None)], "one-debug", "")],
+    ),
+    (
         "a group joins under a stricter `enum`, and that edit is undone",
         "c",
         &[(&[EDIT, STRICT, SWAP, Edit(Class::FIRST)], "one-team", "b c x")],
@@ -171,12 +190,14 @@ const RARE: &[Row] = &[
     (
         "the key of a single peer is deleted",
         "new",
-        &[
-            (&[NO_APP, NEW_PARTNER, Set("partner", None)], "in", "new p q alert"),
-            (&[BROKEN, NEW_PARTNER, Set("partner", None)], "in", "new p q alert"),
-        ],
+        &[(&[NO_APP, NEW_PARTNER, NO_PARTNER], "in", "p q"), (&[BROKEN, NEW_PARTNER, NO_PARTNER], "in", "p q")],
     ),
-    ("another peer is removed from that policy", "q", &[(&[Set("partner", None), ONLY_P], "in", "old p alert")]),
+    (
+        "the key of a single peer is deleted before or while a switch waits",
+        "old",
+        &[(&[NO_PARTNER, Mistype], "in", "p q alert"), (&[Mistype, NO_PARTNER], "in", "p q alert")],
+    ),
+    ("another peer is removed from that policy", "q", &[(&[NO_PARTNER, ONLY_P], "in", "p")]),
     ("a list of peers cannot be read", "q", &[(&[Set("peers", Some(UNREADABLE))], "in", "old p q alert")]),
     (
         "`when` of a policy reads a bad value, or stops matching while another guardrail fails",

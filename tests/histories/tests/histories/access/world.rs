@@ -5,11 +5,12 @@ use std::{collections::BTreeSet, fmt};
 use nsclass_histories::{
     model::{CLASS, UNKNOWN_FIELD},
     operator::Operator,
-    server::Server,
+    server::{Object, Server},
 };
 use nsclass_shared::{
     api::{Host, get_condition},
     identity::ObjectIdentity,
+    names::{OBJECT_ANNOTATION, OWNER_UID_ANNOTATION},
 };
 use serde_json::{Value, json};
 
@@ -40,10 +41,13 @@ pub struct Class {
     /// It includes a class that does not exist.
     pub is_broken: bool,
     pub has_refused_quota: bool,
+    /// It has `onDelete: Orphan`.
+    pub orphans: bool,
 }
 
 impl Class {
-    pub const FIRST: Self = Self { has_default: true, is_strict: false, is_broken: false, has_refused_quota: false };
+    pub const FIRST: Self =
+        Self { has_default: true, is_strict: false, is_broken: false, has_refused_quota: false, orphans: false };
 
     fn allowed(self, input: &str) -> &'static [&'static str] {
         let all: &[&str] = if input == "role" { &["view", "edit"] } else { &["dev", "prod", "qa"] };
@@ -110,6 +114,9 @@ impl Class {
                 grant(json!({ "name": format!("{class}-debug"), "annotations": in_dev }), "debug", json!([admins])),
             ],
         });
+        if self.orphans {
+            spec["onDelete"] = json!("Orphan");
+        }
         if self.is_broken {
             spec["includes"] = json!(["missing"]);
         }
@@ -126,6 +133,10 @@ pub enum Event {
     Switch,
     /// It asks for a class that does not exist.
     Mistype,
+    /// Its class label becomes empty. No time passes, so it keeps its objects.
+    Leave,
+    /// A restore brings back a role binding `restored` that the class had in an earlier namespace with this name.
+    RestoreGrant,
     LoseBinding,
     /// The namespace has nothing yet, but its keys.
     StartAgain,
@@ -184,8 +195,20 @@ impl World {
                     self.operator.classes.write(name, class.spec(name), self.operator.now);
                 }
             }
-            Event::Switch | Event::Mistype => {
+            Event::RestoreGrant => {
+                let objects = &mut self.server().objects;
+                let (identity, grant) = objects.iter().find(|(identity, _)| identity.kind == "RoleBinding").unwrap();
+                let identity = ObjectIdentity { name: "restored".to_owned(), ..identity.clone() };
+                let mut grant = Object { is_restored: true, ..grant.clone() };
+                let metadata = &mut grant.json["metadata"];
+                metadata["uid"] = json!("restored");
+                metadata["annotations"][OBJECT_ANNOTATION] = json!(identity.to_string());
+                metadata["annotations"][OWNER_UID_ANNOTATION] = json!("earlier");
+                objects.insert(identity, grant);
+            }
+            Event::Switch | Event::Mistype | Event::Leave => {
                 let other = match event {
+                    Event::Leave => "",
                     Event::Mistype => MISSING,
                     _ if self.requested() == "one" => "two",
                     _ => "one",

@@ -16,13 +16,15 @@ use kube::{
     api::{Patch, PatchParams, Request},
     core::Status,
 };
-use nsclass_shared::{names::POD_SECURITY_LABEL, runtime::sentence, validity::is_dns_subdomain};
+use nsclass_shared::{
+    names::{POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL},
+    runtime::sentence,
+    validity::is_dns_subdomain,
+};
 use serde_json::{Value, json};
 
 use super::finding::{Cause, Checked, Finding, Severity};
 use crate::{cluster::CHECKED_AT_ONCE, guardrails::level::Level, output::progress};
-
-const VERSION_LABEL: &str = "pod-security.kubernetes.io/enforce-version";
 
 /// The warning that comes before those about pods has these words before the level.
 const VIOLATED: &str = " violate the new PodSecurity enforce level ";
@@ -40,17 +42,18 @@ pub(super) struct LevelChange {
 pub(super) fn change(before: &BTreeMap<String, String>, after: &BTreeMap<String, String>) -> Option<LevelChange> {
     let [old, new] = [before, after].map(Level::of);
     let is_looser = old.rank().zip(new.rank()).is_some_and(|(old, new)| new < old);
-    let is_harmless = (old == new || is_looser) && before.get(VERSION_LABEL) == after.get(VERSION_LABEL);
+    let is_harmless =
+        (old == new || is_looser) && before.get(POD_SECURITY_VERSION_LABEL) == after.get(POD_SECURITY_VERSION_LABEL);
     if is_harmless {
         return None;
     }
 
     let [from, to] = [before, after].map(|labels| {
-        let version = labels.get(VERSION_LABEL).map(|version| format!(" ({version})")).unwrap_or_default();
+        let version = labels.get(POD_SECURITY_VERSION_LABEL).map(|version| format!(" ({version})")).unwrap_or_default();
         format!("{}{version}", Level::of(labels).in_words())
     });
     Some(LevelChange {
-        labels: json!({ POD_SECURITY_LABEL: new.0, VERSION_LABEL: after.get(VERSION_LABEL) }),
+        labels: json!({ POD_SECURITY_LABEL: new.0, POD_SECURITY_VERSION_LABEL: after.get(POD_SECURITY_VERSION_LABEL) }),
         words: format!("the Pod Security level changes from {from} to {to}"),
     })
 }
@@ -147,7 +150,7 @@ mod tests {
     #[test]
     fn c127_only_a_looser_level_of_the_same_version_needs_no_check() {
         let labels = |text: &str| {
-            let keys = [POD_SECURITY_LABEL, VERSION_LABEL].into_iter().zip(text.split_whitespace());
+            let keys = [POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL].into_iter().zip(text.split_whitespace());
             keys.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
         };
         for (before, after, needs_check) in [

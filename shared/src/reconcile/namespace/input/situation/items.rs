@@ -14,6 +14,8 @@ pub(crate) struct Items {
     pub(crate) failed: Vec<String>,
     /// Recorded objects whose element has left its list.
     pub(crate) left_their_list: BTreeSet<ObjectIdentity>,
+    /// Recorded copies for which the namespace now selects another source, and that cannot get its data (class.md C64).
+    pub(crate) of_other_source: BTreeSet<ObjectIdentity>,
     /// The objects of items with `adoption: Adopt` that some class copies.
     pub(crate) sources: BTreeSet<ObjectIdentity>,
 }

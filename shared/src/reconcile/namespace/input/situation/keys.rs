@@ -10,6 +10,7 @@ use kube::{ResourceExt, core::DynamicObject};
 use super::managed::Managed;
 use crate::{
     api::InventoryEntry,
+    claims::HomeState,
     class::{
         inputs::BadValue,
         keys::{ClassKeys, KeyCatalog, Slip, lagging_keys},
@@ -36,6 +37,7 @@ pub(crate) struct Keys {
     pub(crate) has_pod_security: bool,
     /// The home of a claimed namespace.
     pub(crate) home: Option<String>,
+    pub(crate) home_state: HomeState,
     /// The grants that depend on a lagging key, each with that key (class.md C112).
     pub(crate) of_former_home: BTreeMap<ObjectIdentity, String>,
 }
@@ -68,6 +70,7 @@ impl Keys {
             slips: slips(managed),
             has_pod_security: target.labels.contains_key(POD_SECURITY_LABEL),
             home: home.cloned(),
+            home_state: target.home,
             of_former_home: grants_with_lagging_keys(managed, &lagging, &today),
         }
     }

@@ -1,8 +1,8 @@
 //! What a namespace has while it cannot get the class that it requests (class.md C50, C66).
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
-use crate::{catalog::Successor, reconcile::namespace::Rendering};
+use crate::{catalog::Successor, identity::ObjectIdentity, reconcile::namespace::Rendering};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Switch {
@@ -10,6 +10,8 @@ pub(crate) struct Switch {
     pub(crate) own_access: Option<Arc<Rendering>>,
     /// Whether it asks for another class, and keeps its revision until that can be applied. Access then only shrinks.
     pub(crate) is_leaving_class: bool,
+    /// While it is being left without a class: the role bindings to which today's keys would add a subject.
+    pub(crate) gaining: BTreeSet<ObjectIdentity>,
     pub(crate) waiting: Option<WaitingSwitch>,
     pub(crate) successor: Option<Successor>,
 }

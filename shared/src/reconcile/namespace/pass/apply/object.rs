@@ -235,7 +235,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
             return Ok(Applied::NotRepaired);
         }
         if self.pass.situation.switch.is_leaving_class && self.desired.rank() == Rank::Grant {
-            return Err(Break::Fail(self.while_switch_waits("it is not created again")));
+            return Err(Break::Fail(self.while_leaving("it is not created again")));
         }
 
         self.findings.updated_uid = None;
@@ -276,7 +276,8 @@ impl<C: Cluster> Applier<'_, '_, C> {
         match self.ownership(&live) {
             Ownership::Ours => {
                 self.findings.was_ours = true;
-                if self.pass.situation.observed.binding.is_none() {
+                let observed = &self.pass.situation.observed;
+                if observed.binding.is_none() || (self.recorded == State::New && observed.is_binding_new()) {
                     self.pass.progress.report.lost = true;
                 }
                 // A forced apply is its own repair, and only a refusal makes a comparison necessary.
@@ -591,18 +592,20 @@ impl<C: Cluster> Applier<'_, '_, C> {
         } else if matches!(self.fallback(), Some(Fallback::SubjectsOnly { .. })) {
             (Reason::RenderFailed, "it keeps its role, and gains no subject")
         } else if self.pass.situation.only_reduces(&self.desired.identity) {
-            return Some(self.while_switch_waits("it gives no new access"));
+            return Some(self.while_leaving("it gives no new access"));
         } else {
             return None;
         };
         Some(Refusal { reason, message: message.into() })
     }
 
-    /// A refusal for a namespace that waits to switch to another class. The refusal repeats the reason for that wait,
+    /// A refusal for a namespace that waits to switch or leave its class. The refusal repeats the reason for that wait,
     /// so that the binding shows only one problem to fix.
-    fn while_switch_waits(&self, what: &str) -> Refusal {
+    fn while_leaving(&self, what: &str) -> Refusal {
         let reason = if let Intent::Hold(_, reason, _) = self.pass.intent() { *reason } else { Reason::OptingOut };
-        Refusal { reason, message: format!("{what} while the switch of class waits") }
+        let is_switch = self.pass.situation.switch.is_leaving_class;
+        let when = if is_switch { "the switch of class waits" } else { "the namespace is leaving its class" };
+        Refusal { reason, message: format!("{what} while {when}") }
     }
 
     fn fallback(&self) -> Option<&Fallback<Desired>> {

@@ -39,7 +39,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
             }
             Outcome::Read(None) => {
                 self.findings.holders = Some(Holders::default());
-                if self.pass.situation.switch.is_leaving_class {
+                if self.pass.situation.only_reduces(&self.desired.identity) {
                     // The role binding is gone, and is not created again while the namespace waits for its new class.
                     // This flag makes the next pass read the role binding instead of trusting its record. That matters
                     // if the namespace returns to its old class.
@@ -98,9 +98,9 @@ impl<C: Cluster> Applier<'_, '_, C> {
                 _ => break false,
             }
         };
-        if update.patch_has_failed && self.pass.situation.switch.is_leaving_class {
+        if update.patch_has_failed && self.pass.situation.only_reduces(&self.desired.identity) {
             // Request a retry of the failed patch. The reported failure only says why the namespace waits for its new
-            // class (see `while_switch_waits`), and that reason may not cause a retry.
+            // class (see `while_leaving`), and that reason may not cause a retry.
             self.pass.progress.retry_later();
         }
 
