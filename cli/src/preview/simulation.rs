@@ -248,7 +248,7 @@ impl<'a> Simulation<'a> {
             }
             Step::Apply { object, .. } | Step::Replace { object, .. } | Step::Patch { object, .. } => {
                 let uid = self.recorded(&object.identity).map_or_else(|| "new".to_owned(), |live| live.uid);
-                Outcome::Applied { uid, fields: String::new(), extended: false }
+                Outcome::Applied { uid, fields: String::new(), extended: false, left_out: Vec::new() }
             }
             Step::Delete { .. } => Outcome::Read(None),
             _ => Outcome::Done,

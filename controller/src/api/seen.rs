@@ -101,7 +101,7 @@ impl Seen {
     pub(crate) fn applied(self) -> Outcome {
         let extended = !self.live.beside().is_empty();
         let live = *self.live;
-        Outcome::Applied { uid: live.uid, fields: live.fields.unwrap_or_default(), extended }
+        Outcome::Applied { uid: live.uid, fields: live.fields.unwrap_or_default(), extended, left_out: Vec::new() }
     }
 }
 

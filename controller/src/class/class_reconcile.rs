@@ -57,11 +57,6 @@ const STATUS_EVERY: Duration = Duration::from_secs(5);
 /// How often a class at rest is compared with the caches. That takes no request.
 const AT_REST_EVERY: Duration = Duration::from_mins(1);
 
-/// The reason of the event about an edit that no canary tries.
-const NO_CANARY: &str = "NoCanary";
-const NO_CANARY_MESSAGE: &str = "no canary tries this edit, because no namespace of the class matches \
-    spec.rollout.canary; the other namespaces get it without a trial";
-
 /// How many classes are reconciled at the same time.
 const WORKERS: usize = 16;
 
@@ -357,10 +352,6 @@ async fn write(
     super::rollout_log::log(&name, &ClassStatus::of(class).unwrap_or_default(), &status);
     if let Some(message) = pass.new_halt(&status) {
         warn_on_class(context, class, Remark::RolloutHalted.as_str(), message);
-    }
-    if pass.skips_canaries(&status) {
-        tracing::warn!(class = name, revision = status.revision.map(tracing::field::display), "{NO_CANARY_MESSAGE}");
-        warn_on_class(context, class, NO_CANARY, NO_CANARY_MESSAGE);
     }
     Ok(())
 }

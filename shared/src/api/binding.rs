@@ -361,6 +361,9 @@ pub struct InventoryEntry {
     /// The object was there before its class, or may have been. It is released and not deleted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub found: bool,
+    /// In a canary: the revision with which the object has left out an edited value, because others hold that field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub left_out: Option<Revision>,
     /// True for a grant or copy that was withdrawn. It is removed without waiting.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub revoked: bool,

@@ -106,10 +106,6 @@ pub struct RolloutRecord {
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub earlier_revisions: Vec<Revision>,
-    /// Whether the first step has had a canary, also during an edit that this one has replaced. Removing the canaries
-    /// then does not end that step.
-    #[serde(default)]
-    pub awaits_canary: Option<bool>,
 }
 
 /// The health of a canary during its step.

@@ -303,21 +303,6 @@ impl<'a> ClassPass<'a> {
         if was_halted { None } else { status.halt() }
     }
 
-    /// Whether this status begins to roll out an edit that no canary tries, although the class names canaries
-    /// (class.md C70). A return to a finished revision needs no trial.
-    pub fn skips_canaries(&self, status: &ClassStatus) -> bool {
-        let Some(stored) = &self.stored else { return false };
-        let is_edit = stored.revision.is_some() && stored.revision != status.revision;
-        let mut finished = stored.rollout_record.iter().flat_map(|record| &record.earlier_revisions);
-
-        is_edit
-            && !finished.any(|revision| Some(*revision) == status.revision)
-            && self.latest.rollout.as_ref().is_some_and(|rollout| rollout.canary.is_some())
-            && !self.usage.namespaces.is_empty()
-            && self.canaries().next().is_none()
-            && status.halt().is_none()
-    }
-
     /// Whether an undo has changed the class or one that it includes, and what it has restored was not edited since.
     fn follows_undo(&self) -> bool {
         let Caches { catalog, settings, .. } = self.caches;

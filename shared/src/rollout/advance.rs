@@ -9,16 +9,16 @@
 //! | halted | more than `maxFailing` namespaces count as failing | the same step, when they heal or after a resume |
 //! | finished | the last step is taken, or the class has no namespace to spare | the first step of the next edit |
 //! | stranded | all namespaces have left the scope | the same step, when one returns |
-//! | untried | it awaits a canary, and none can apply the edit; the class reports a halt | applying, when one can |
+//! | untried | it awaits a canary, and none can try the edit; the class reports a halt | applying, when one can |
 //! | applying | a namespace of the step lacks the edit or is unhealthy, or no awaited canary has the edit | holding |
 //! | paused | `rollout.paused` is set | holding |
 //! | holding | the step has namespaces, and they have been done for less than one pause | the next step |
 //!
 //! A promotion ends the step, unless the rollout is frozen or `rollout.paused` is set. An edit begins at the first step.
 //!
-//! A rollout **awaits a canary** from the moment when its first step has one, until that step ends. An edit that
-//! replaces it inherits the wait. Meanwhile the pause runs only with [`Evidence`] that a canary has applied the edit, so
-//! it does not matter why the canaries are missing. A return to a finished revision needs no evidence.
+//! A rollout **awaits a canary** during its first step, if the class names canaries. Meanwhile the pause runs only with
+//! [`Evidence`] that a canary has applied the edit, so it does not matter why the canaries are missing. A return to a
+//! finished revision needs no evidence.
 
 use std::{
     cell::LazyCell,
@@ -114,11 +114,8 @@ impl Standing {
         }
     }
 
-    /// A checkpoint does not say whether the first step has had a canary, so a rollout at that step awaits one.
     pub(crate) fn at_checkpoint(state: RolloutState, checkpoint: &Checkpoint) -> Self {
-        let record =
-            RolloutRecord { awaits_canary: (checkpoint.step == 0).then_some(true), ..RolloutRecord::default() };
-        Self { state, halted_by: checkpoint.halted_by.clone(), record, ..Self::default() }
+        Self { state, halted_by: checkpoint.halted_by.clone(), ..Self::default() }
     }
 
     pub(super) fn remember_finished(&mut self, revision: Revision) {
@@ -132,7 +129,29 @@ impl Standing {
 
     /// Whether an item began to fail in a namespace with this revision, or with an unfinished edit that it has replaced.
     pub(crate) fn began_to_fail(&self, summary: &NamespaceSummary, facts: &Facts<'_>) -> bool {
-        facts.blamed(summary).is_some_and(|edit| edit == facts.revision || self.record.replaced.contains(&edit))
+        facts.blamed(summary).is_some_and(|edit| self.is_unfinished(edit, facts))
+    }
+
+    /// The first object of a canary that has left out a value of the unfinished edits.
+    pub(crate) fn left_out<'a>(&self, canary: &'a NamespaceSummary, facts: &Facts<'_>) -> Option<&'a str> {
+        canary.left_out.iter().find(|(edit, _)| self.is_unfinished(*edit, facts)).map(|(_, object)| object.as_str())
+    }
+
+    fn is_unfinished(&self, edit: Revision, facts: &Facts<'_>) -> bool {
+        edit == facts.revision || self.record.replaced.contains(&edit)
+    }
+
+    /// The best that a canary shows about the edit.
+    fn evidence(&self, facts: &Facts<'_>) -> Evidence {
+        let of = |canary: &NamespaceSummary| match Evidence::of(
+            canary,
+            facts.revision,
+            facts.failures.get(&canary.namespace),
+        ) {
+            Evidence::Applied if self.left_out(canary, facts).is_some() => Evidence::Missing,
+            evidence => evidence,
+        };
+        facts.canaries().map(of).max().unwrap_or(Evidence::Missing)
     }
 
     /// Takes no step. The pause and the timeouts of the canaries begin again afterwards.
@@ -143,27 +162,8 @@ impl Standing {
     }
 
     /// Takes the next step if it is due, and says why the rollout then waits.
-    pub(crate) fn advance(self, rollout: Option<&Rollout>, facts: &Facts<'_>) -> (Self, Wait) {
+    pub(crate) fn advance(mut self, rollout: Option<&Rollout>, facts: &Facts<'_>) -> (Self, Wait) {
         let Some(rollout) = rollout else { return self.finished(facts.revision) };
-        let awaits_canary = rollout.canary.is_some() && (self.awaits_canary() || facts.canaries().next().is_some());
-
-        let (mut next, wait) = self.take_step(rollout, awaits_canary, facts);
-
-        let stores_wait = awaits_canary && next.is_at_first_step() && next.halted_by.is_empty();
-        next.record.awaits_canary = stores_wait.then_some(true);
-        (next, wait)
-    }
-
-    /// During a halt, `halted_by` alone stores the wait. So `nsclass rollout resume`, which clears it, ends both.
-    fn awaits_canary(&self) -> bool {
-        self.is_at_first_step() && (self.record.awaits_canary == Some(true) || !self.halted_by.is_empty())
-    }
-
-    fn is_at_first_step(&self) -> bool {
-        self.state.progress.as_ref().is_some_and(|progress| progress.step == 0)
-    }
-
-    fn take_step(mut self, rollout: &Rollout, awaits_canary: bool, facts: &Facts<'_>) -> (Self, Wait) {
         let &Facts { class, revision, namespaces, .. } = facts;
         let Some(mut progress) = self.state.progress_of(class, rollout, revision, namespaces) else {
             return self.finished(revision);
@@ -187,9 +187,10 @@ impl Standing {
             return self.finished(revision);
         }
 
-        let needs_evidence = awaits_canary && self.is_trial(progress.step, revision);
+        let needs_evidence = rollout.canary.is_some() && self.is_trial(progress.step, revision);
+        let evidence = needs_evidence.then(|| self.evidence(facts));
         if promotion.is_none()
-            && let Some(wait) = wait_before_pause(rollout, needs_evidence, facts)
+            && let Some(wait) = wait_before_pause(rollout, evidence, facts)
         {
             progress.ready_since = None;
             return self.waiting(revision, progress, wait);
@@ -418,12 +419,6 @@ impl Facts<'_> {
         self.canaries().filter(|canary| !canary.is_on_hold())
     }
 
-    /// The best that a canary shows about the edit.
-    fn evidence(&self) -> Evidence {
-        let of = |canary: &NamespaceSummary| Evidence::of(canary, self.revision, self.failures.get(&canary.namespace));
-        self.canaries().map(of).max().unwrap_or(Evidence::Missing)
-    }
-
     pub(crate) fn has_last_canary_left(&self) -> bool {
         self.canaries().any(NamespaceSummary::has_left_scope) && self.active_canaries().next().is_none()
     }
@@ -438,16 +433,13 @@ impl Facts<'_> {
     }
 }
 
-/// Why the pause of the current step cannot run.
-fn wait_before_pause(rollout: &Rollout, needs_evidence: bool, facts: &Facts<'_>) -> Option<Wait> {
+/// Why the pause of the current step cannot run. `evidence` is `None` if the step needs none.
+fn wait_before_pause(rollout: &Rollout, evidence: Option<Evidence>, facts: &Facts<'_>) -> Option<Wait> {
     if facts.have_all_left() {
         return Some(if rollout.paused { Wait::Paused } else { Wait::Applying });
     }
-    if !needs_evidence {
-        return None;
-    }
 
-    match facts.evidence() {
+    match evidence? {
         Evidence::Applied => None,
         Evidence::Pending => Some(Wait::Applying),
         // An admin who pauses the rollout to change the scope needs no alert.

@@ -26,6 +26,8 @@ pub struct NamespaceSummary {
     pub is_losing: bool,
     /// Whether the class gives it an edit first.
     pub is_canary: bool,
+    /// The objects that have left out an edited value, each with the revision of that edit.
+    pub left_out: Vec<(Revision, String)>,
     /// Its exceptions.
     pub exceptions: ExceptionCounts,
 }
@@ -54,7 +56,9 @@ impl NamespaceSummary {
         let is_switching = status.is_some_and(|status| {
             !status.requested_class.is_empty() && status.requested_class != binding.spec.class_name
         });
+        let inventory = status.into_iter().flat_map(|status| &status.inventory);
         Self {
+            left_out: inventory.filter_map(|entry| Some((entry.left_out?, entry.identity().readable()))).collect(),
             revision: status.and_then(|status| status.revision).filter(|_| !is_switching),
             failing_since: status.and_then(|status| status.failing_since),
             is_losing: binding.is_losing(),

@@ -37,12 +37,9 @@ impl Fleet {
             ..NamespaceSummary::default()
         };
         let state = RolloutState { revision: Some(revision(0)), progress: None };
-        Self {
-            state,
-            rollout: rollout(steps),
-            namespaces: (0..count).map(namespace).collect(),
-            now: Timestamp::UNIX_EPOCH,
-        }
+        let mut rollout = rollout(steps);
+        rollout.canary.take_if(|_| canaries == 0);
+        Self { state, rollout, namespaces: (0..count).map(namespace).collect(), now: Timestamp::UNIX_EPOCH }
     }
 
     /// Reconciles the class, then its namespaces. Those in `failing` fail with any revision but the first.
@@ -120,6 +117,30 @@ fn c73_without_steps_or_a_first_revision_all_get_the_class_as_it_is() {
     let new = [NamespaceSummary { namespace: "n0".into(), ..NamespaceSummary::default() }];
     let first = RolloutState::default().next(CLASS, Some(&fleet.rollout), revision(1), &new, fleet.now);
     assert_eq!(first.0.wanted(CLASS, "n0", false, None), Some(revision(1)));
+}
+
+#[test]
+fn c131_a_class_that_names_canaries_and_has_none_halts_and_still_returns() {
+    let mut fleet = Fleet::new(10, 0, vec![Share::Count(1)]);
+    fleet.rollout = rollout(vec![Share::Count(1)]);
+    for _ in 0..3 {
+        assert_eq!(fleet.reconcile(revision(1), &[]), Wait::Halted(Vec::new()));
+        fleet.later(600);
+    }
+    assert_eq!(fleet.count(revision(1)), 0);
+    assert_eq!(fleet.reconcile(revision(0), &[]), Wait::Over);
+}
+
+#[test]
+fn c131_a_stored_rollout_that_is_past_its_first_step_goes_on_without_a_canary() {
+    let mut fleet = Fleet::new(10, 0, vec![Share::Count(1)]);
+    fleet.reconcile(revision(1), &[]);
+    fleet.rollout = rollout(vec![Share::Count(1)]);
+    for _ in 0..3 {
+        fleet.reconcile(revision(1), &[]);
+        fleet.later(60);
+    }
+    assert_eq!(fleet.count(revision(1)), 10);
 }
 
 #[test]

@@ -61,7 +61,6 @@ const KEPT: [&str; 41] = [
     "/status/revision",
     "/status/rollout/previous",
     "/status/rollout/step",
-    "/status/rolloutRecord/awaitsCanary",
     "/status/rolloutRecord/canaries",
     "/status/rolloutRecord/earlierRevisions",
     "/status/rolloutRecord/passed",

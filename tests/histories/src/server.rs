@@ -40,6 +40,10 @@ pub struct Server {
     pub deferred: Option<Arc<NamespaceClassBinding>>,
     /// Whether so many other namespaces wait that the leader defers bindings.
     pub is_busy: bool,
+    /// Whether admission refuses every apply.
+    pub denies_applies: bool,
+    /// While a team holds the `spec` of each object: the one that the last apply wanted.
+    pub held_spec: Option<Value>,
     /// Grows with each change.
     pub version: u32,
 }

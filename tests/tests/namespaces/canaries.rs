@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use k8s_openapi::api::core::v1::Event;
+use k8s_openapi::api::core::v1::{ConfigMap, Event};
 use kube::{
     Api, ResourceExt,
     api::{DynamicObject, ListParams, Patch, PatchParams},
@@ -333,8 +333,8 @@ async fn c75_the_status_waits_for_a_namespace_that_the_class_has_not_counted() -
 }
 
 #[tokio::test]
-async fn c70_an_edit_that_no_canary_tries_says_so() -> Result<()> {
-    let world = Stage::open("c70-untried").await?;
+async fn c131_without_a_canary_only_a_promotion_ships_an_edit() -> Result<()> {
+    let world = Stage::open("c131-untried").await?;
     let spec =
         |value: Value| json!({ "resources": [config_map("a", &json!({ "v": value }))], "rollout": rollout("1h") });
     let failing = || spec(json!("{{ .Namespace.Labels.owner }}"));
@@ -343,32 +343,62 @@ async fn c70_an_edit_that_no_canary_tries_says_so() -> Result<()> {
     world.namespace("prod").of_class("std").label("owner", "shop").create().await?;
 
     let name = class.name_any();
-    let kubeconfig = world.cp.kubeconfig("c70-untried", &Identity::Admin)?;
-    let run = async |command| {
-        Program::named("nsclass").args(["rollout", command, &name]).env("KUBECONFIG", &kubeconfig).exits_with(0).await
-    };
-    let warnings = async || {
-        let of_class = ListParams::default().fields(&format!("reason=NoCanary,involvedObject.name={name}"));
-        anyhow::Ok(Api::<Event>::all(world.cp.admin()).list(&of_class).await?.items.len())
+    let kubeconfig = world.cp.kubeconfig("c131-untried", &Identity::Admin)?;
+    let run = async |command, code| {
+        Program::named("nsclass")
+            .args(["rollout", command, &name])
+            .env("KUBECONFIG", &kubeconfig)
+            .exits_with(code)
+            .await
     };
     follows(&world, "canary", &class).await?;
-    let said = run("status").await?;
-    ensure!(!said.contains("no canary"), "{said}");
+    follows(&world, "prod", &class).await?;
 
     world.class("std", failing()).await?;
     rolled_out(&world, "RolloutHalted", "").await?;
     world.delete_namespace("canary").await?;
     rolled_out(&world, "RolloutHalted", "is now deleted").await?;
-    says(&run("resume").await?, &["no canary is left"])?;
-    says(&run("status").await?, &[&format!("no canary tries the edits of NamespaceClass {name}")])?;
+    run("resume", 0).await?;
+    rolled_out(&world, "RolloutHalted", "no namespace is a canary").await?;
+    says(&run("resume", 2).await?, &["resuming does not end this halt", "nsclass rollout promote"])?;
 
-    run("undo").await?;
-    run("status").await?;
+    run("undo", 0).await?;
+    run("status", 0).await?;
     let edited = world.class("std", spec(json!("2"))).await?;
+    rolled_out(&world, "RolloutHalted", "no namespace is a canary").await?;
+    run("promote", 0).await?;
     follows(&world, "prod", &edited).await?;
-    eventually("only the last edit has a warning", async || {
-        ensure!(warnings().await? == 1);
-        Ok(())
-    })
-    .await
+    Ok(())
+}
+
+#[tokio::test]
+async fn c131_a_canary_that_leaves_out_an_edited_value_has_not_tried_the_edit() -> Result<()> {
+    let world = Stage::open("c131-left-out").await?;
+    let spec = |held: &str, free: &str| {
+        let item = config_map("a", &json!({ "held": held, "free": free }));
+        json!({ "drift": "Ignore", "resources": [item], "rollout": rollout("0s") })
+    };
+    let class = world.class("std", spec("1", "1")).await?;
+    world.namespace("canary").of_class("std").label("var.nsclass.io/stage", "canary").create().await?;
+    world.namespace("prod").of_class("std").create().await?;
+    follows(&world, "canary", &class).await?;
+    follows(&world, "prod", &class).await?;
+    let own_value = Patch::Merge(json!({ "data": { "held": "own" } }));
+    let maps = Api::<ConfigMap>::namespaced(world.client(), &world.name("canary"));
+    maps.patch("a", &PatchParams::default(), &own_value).await?;
+
+    // The team's value is not the one that these edits change.
+    for free in ["2", "3"] {
+        follows(&world, "prod", &world.class("std", spec("1", free)).await?).await?;
+    }
+
+    world.class("std", spec("2", "3")).await?;
+    rolled_out(&world, "RolloutHalted", "keeps its own value in ConfigMap a").await?;
+    let replacing = world.class("std", spec("2", "4")).await?;
+    follows(&world, "canary", &replacing).await?;
+    rolled_out(&world, "RolloutHalted", "keeps its own value in ConfigMap a").await?;
+
+    world.namespace("other").of_class("std").label("var.nsclass.io/stage", "canary").create().await?;
+    follows(&world, "prod", &replacing).await?;
+    Ok(())
 }

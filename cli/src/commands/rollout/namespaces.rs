@@ -1,4 +1,4 @@
-//! What `nsclass rollout` reads from the namespaces, because the status of a class lacks it (class.md C70, C75).
+//! What `nsclass rollout` reads from the namespaces, because the status of a class lacks it (class.md C75).
 //!
 //! The controller counts the namespaces of a class every five seconds, so a class can be ready although it has not
 //! counted a namespace that was just labelled, or that its selector has just begun to match.
@@ -58,25 +58,6 @@ impl ClassNamespaces {
         self.0.entry(class.to_owned()).or_default().push(namespace);
     }
 
-    /// The classes that name canaries, and have namespaces in the scope, but no canary there.
-    pub(super) fn without_canary<'a>(
-        &'a self,
-        classes: &'a RelatedClasses,
-        settings: Option<&'a Settings>,
-    ) -> impl Iterator<Item = &'a str> {
-        let lacks_canary = move |class: &str, namespaces: &[WatchedNamespace]| {
-            let compiled = classes.get(class).and_then(|class| classes.parsed(&class).compiled.ok());
-            let Some(canary) = compiled.as_ref().and_then(|class| class.canary()) else { return false };
-            let selector = selector_of(classes, class);
-            let mut counted = namespaces.iter().filter(|namespace| match settings {
-                Some(settings) => is_counted(namespace, class, selector.as_ref(), settings),
-                None => namespace.metadata.deletion_timestamp.is_none(),
-            });
-            counted.clone().next().is_some() && !counted.any(|namespace| canary.matches(namespace.labels()))
-        };
-        self.0.iter().filter(move |(class, namespaces)| lacks_canary(class, namespaces)).map(|(class, _)| &**class)
-    }
-
     /// The first namespace that still needs a ready binding with the latest revision of its class.
     pub(super) async fn first_behind(
         &self,
@@ -116,7 +97,7 @@ fn selector_of(classes: &RelatedClasses, class: &str) -> Option<Selector> {
 }
 
 /// With a guessed scope, the command could wait for a namespace that the controller never manages.
-pub(super) async fn known_settings(client: &Client, installation: &Installation) -> Result<Option<Settings>> {
+async fn known_settings(client: &Client, installation: &Installation) -> Result<Option<Settings>> {
     let configurations = installation.own_configurations(client).await?;
     if note_on_copies(&configurations).is_some() {
         return Ok(None);

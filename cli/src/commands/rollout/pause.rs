@@ -2,7 +2,7 @@
 
 use std::{process::ExitCode, time::Duration};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use kube::{
     Api, Client, ResourceExt,
     api::{DynamicObject, Patch, PatchParams},
@@ -10,10 +10,7 @@ use kube::{
 use nsclass_shared::{api::ClassStatus, catalog::Catalog, names::UNDO_ANNOTATION, rollout::undo::UndoMark};
 use serde_json::{Value, json};
 
-use super::{
-    appliers::{Applied, PAUSED},
-    namespaces::ClassNamespaces,
-};
+use super::appliers::{Applied, PAUSED};
 use crate::{
     classes::{classes, including, is_paused},
     cluster::with_managers,
@@ -32,6 +29,14 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
 
     let was_paused = is_paused(&class);
     let lifts_halt = !paused && class.data["status"]["haltedBy"].is_array();
+    if !paused
+        && !was_paused
+        && !lifts_halt
+        && let Some(status) = ClassStatus::of(&class)
+        && let Some(halt) = status.halt()
+    {
+        bail!("resuming does not end this halt of NamespaceClass {name}. {halt}");
+    }
     ensure!(
         was_paused != paused || lifts_halt,
         "NamespaceClass {name} is {} paused",
@@ -56,8 +61,7 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
             }
             lifted => {
                 until_written_again(&api, &lifted.with_context(title)?).await;
-                warn_if_no_canary_is_left(client, &class, out).await;
-                "namespaces that still fail halt the rollout again"
+                "the rollout halts again while namespaces fail, or no canary has tried the edit"
             }
         };
         out.line(format!("{}: {note}", out.paint(Style::Warning, "Note")))?;
@@ -75,19 +79,6 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
         out.line(format!("Its rollout still takes no step until you run nsclass resume {part}"))?;
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Lifting a halt also ends the wait for canaries that are gone. A user who may not list namespaces can still resume.
-async fn warn_if_no_canary_is_left(client: &Client, class: &DynamicObject, out: &Output) {
-    let is_at_first_step = ClassStatus::of(class).and_then(|status| status.rollout).is_some_and(|it| it.step == 0);
-    let classes = including::RelatedClasses::from_iter([class.clone()]);
-    if is_at_first_step
-        && let Ok(namespaces) = ClassNamespaces::list(client, &classes, &class.name_any()).await
-        && namespaces.without_canary(&classes, None).next().is_some()
-    {
-        let text = "no canary is left, so the other namespaces now get the edit without a trial";
-        out.complain(Style::Warning, "warning", text);
-    }
 }
 
 /// Also keeps the mark of an undo in effect. Whoever may pause a class has the rights for that.

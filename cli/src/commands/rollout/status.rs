@@ -17,7 +17,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    namespaces::{ClassNamespaces, known_settings},
+    namespaces::ClassNamespaces,
     progress::{self, Progress},
     revision::{RevisionName, title},
 };
@@ -75,14 +75,6 @@ pub(super) async fn run(
     let mut printed = Printed::default();
     let mut classes = RelatedClasses::list(client, name, out).await?;
     let namespaces = or_warn(ClassNamespaces::list(client, &classes, name).await, out);
-    // `first_behind` warns if the settings cannot be read.
-    let settings = known_settings(client, installation).await.ok().flatten();
-    for class in namespaces.without_canary(&classes, settings.as_ref()) {
-        let text = format!(
-            "no canary tries the edits of NamespaceClass {class}, because none of its namespaces matches spec.rollout.canary"
-        );
-        out.complain(Style::Warning, "warning", &text);
-    }
 
     let mut leader = LeaderProbe::new(client, installation);
     loop {

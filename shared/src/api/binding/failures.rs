@@ -14,6 +14,7 @@ pub struct Failures {
 
 /// An item that fails, or another part of the class, such as an input.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct FailedItem {
     /// Such as `ConfigMap about`.
     pub(crate) name: String,
@@ -25,25 +26,33 @@ pub(crate) struct FailedItem {
     /// Its hash before the first of the unfinished edits, if it has failed ever since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) before: Option<String>,
+    /// The reason with which it failed then, if that was another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) reason_before: Option<String>,
 }
 
 impl Failures {
-    /// The items that did not fail before the edit.
+    /// The items that did not fail like this before the edit.
     pub(crate) fn new_items(&self) -> impl Iterator<Item = &FailedItem> {
-        self.items.iter().filter(|item| item.before.is_none() && !item.is_pending())
+        self.items.iter().filter(|item| !item.is_old() && !item.is_pending())
     }
 
     /// The items that the namespace has not tried as they are now: all but the old failures that the edit has not changed.
     pub(crate) fn untried_items(&self) -> impl Iterator<Item = &FailedItem> {
-        self.items.iter().filter(|item| item.before.as_ref() != Some(&item.hash))
+        self.items.iter().filter(|item| !item.is_old() || item.before.as_ref() != Some(&item.hash))
     }
 
     pub(crate) fn are_all_old(&self) -> bool {
-        self.items.iter().all(|item| item.before.is_some())
+        self.items.iter().all(FailedItem::is_old)
     }
 }
 
 impl FailedItem {
+    /// Whether it has failed before the edit, and is not known to fail for another reason now.
+    pub(crate) fn is_old(&self) -> bool {
+        self.before.is_some() && (self.reason_before.is_none() || self.is_pending())
+    }
+
     /// Whether its result is not known yet. That starts no halt, but it is no success either.
     pub(crate) fn is_pending(&self) -> bool {
         matches!(Reason::named(&self.reason), Some(Reason::Applying | Reason::KindUnreachable))

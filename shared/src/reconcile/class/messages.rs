@@ -96,8 +96,12 @@ impl Messages<'_> {
         let why = |canary: &NamespaceSummary| {
             let NamespaceSummary { namespace, reason, .. } = canary;
             let has_edit = !canary.is_on_hold() && canary.revision == Some(self.facts.revision);
-            match self.facts.failures.get(namespace).and_then(|failures| failures.untried_items().next()) {
-                Some(item) if has_edit => format!("{namespace} cannot apply {}", with_reason(item)),
+            let failed = self.facts.failures.get(namespace).and_then(|failures| failures.untried_items().next());
+            match (failed, self.standing.left_out(canary, self.facts)) {
+                (Some(item), _) if has_edit => format!("{namespace} cannot apply {}", with_reason(item)),
+                (_, Some(object)) if has_edit => {
+                    format!("{namespace} keeps its own value in {object}, in place of the edited one")
+                }
                 _ if canary.has_left_scope() => format!("{namespace} has left the scope"),
                 _ => format!("{namespace} is not updated ({reason})"),
             }
@@ -105,7 +109,11 @@ impl Messages<'_> {
         let reasons = first_few(self.pass.canaries().map(why), "; ");
         format!(
             "no canary could try the edit: {}. The rollout goes on when one canary has applied it. To go on without, run {}",
-            if reasons.is_empty() { "none is left; label one, or correct spec.rollout.canary" } else { &reasons },
+            if reasons.is_empty() {
+                "no namespace is a canary; label one, or correct spec.rollout.canary"
+            } else {
+                &reasons
+            },
             self.promote()
         )
     }
@@ -191,7 +199,7 @@ impl Messages<'_> {
         let NamespaceSummary { namespace: name, reason, .. } = summary;
         // The message of the binding can begin with an old failure, which is not the cause.
         if let Some(failures) = self.facts.failures.get(name)
-            && failures.items.iter().any(|item| item.before.is_some())
+            && failures.items.iter().any(FailedItem::is_old)
             && failures.new_items().next().is_some()
         {
             let items = first_few(failures.new_items().map(with_reason), ", ");

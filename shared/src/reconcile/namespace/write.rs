@@ -330,6 +330,9 @@ impl<'a> Write<'a> {
             return None;
         }
 
+        if let Outcome::Applied { left_out, .. } = &mut outcome {
+            *left_out = self.transfer.left_out();
+        }
         let Outcome::Refused(refusal) = &mut outcome else { return Some(outcome) };
         if error.is_some_and(custom::is_about_a_version) {
             // Waiting does not help, although the code is 500.

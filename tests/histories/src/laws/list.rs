@@ -106,7 +106,7 @@ laws! {
         RolloutEnds: "with healthy canaries and no new failure, a rollout ends whatever failed before",
     }
     Search {
-        EditNeedsProof: "once a rollout has had a canary, others get the edit only after a canary's pause with it, or after an override",
+        EditNeedsProof: "if a class names canaries, others get the edit only after a canary's pause with it, or after an override",
         HealedRolloutFinishes: "when all is healed, the rollout finishes, or its status names a command after which it does",
     }
     SecondEdit {

@@ -77,7 +77,10 @@ impl Server {
                 let difference = Ok((content(&there.json) != content(manifest)).then(|| json!({ "f:spec": {} })));
                 Outcome::Inspected(Inspected { live: there.live(&object.identity), difference }.into())
             }
-            Step::Apply { object, manifest, precondition, .. } => self.apply(&object.identity, manifest, precondition),
+            Step::Apply { .. } if self.denies_applies => refused(Reason::AdmissionDenied, "denied"),
+            Step::Apply { object, manifest, precondition, force } => {
+                self.apply(&object.identity, manifest, precondition, *force)
+            }
             Step::Patch { object, uid, patch } => {
                 self.change(&object.identity, uid, |server| {
                     server.patch(&object.identity, patch);
@@ -97,7 +100,12 @@ impl Server {
                     return refusal;
                 }
                 (there.json, there.extended) = (there.with(manifest), None);
-                Outcome::Applied { uid: uid.clone(), fields: there.fields.unwrap_or_default().into(), extended: false }
+                Outcome::Applied {
+                    uid: uid.clone(),
+                    fields: there.fields.unwrap_or_default().into(),
+                    extended: false,
+                    left_out: Vec::new(),
+                }
             }),
             Step::Revoke { object, uid } => self.change(&object.identity, uid, |server| {
                 server.objects.get_mut(&object.identity).unwrap().fields = None;
@@ -167,7 +175,13 @@ impl Server {
         Outcome::BindingWritten(written)
     }
 
-    fn apply(&mut self, identity: &ObjectIdentity, manifest: &Value, precondition: &Precondition) -> Outcome {
+    fn apply(
+        &mut self,
+        identity: &ObjectIdentity,
+        manifest: &Value,
+        precondition: &Precondition,
+        force: bool,
+    ) -> Outcome {
         self.ensure_recorded(identity);
         if let Some(refusal) = invalid(manifest) {
             return refusal;
@@ -190,9 +204,18 @@ impl Server {
         }
         self.version += 1;
         let object = self.objects.get_mut(identity).unwrap();
-        (object.json, object.fields, object.is_restored) = (object.with(manifest), Some("ours"), false);
+        let mut json = object.with(manifest);
+        let mut left_out = Vec::new();
+        if let Some(wanted) = &mut self.held_spec {
+            *wanted = json["spec"].clone();
+            if !force && *precondition != Precondition::Absent && *wanted != object.json["spec"] {
+                json["spec"] = object.json["spec"].clone();
+                left_out.push(vec!["f:spec".to_owned()]);
+            }
+        }
+        (object.json, object.fields, object.is_restored) = (json, Some("ours"), false);
         let extended = object.extended.as_ref().is_some_and(|shown| !shown.is_empty());
-        Outcome::Applied { uid: object.uid().to_owned(), fields: "ours".into(), extended }
+        Outcome::Applied { uid: object.uid().to_owned(), fields: "ours".into(), extended, left_out }
     }
 
     fn ensure_recorded(&self, object: &ObjectIdentity) {

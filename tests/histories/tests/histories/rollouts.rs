@@ -634,7 +634,7 @@ fn c131_without_a_canary_left_the_rollout_halts_until_a_new_one_has_passed_its_p
     let mut world = World::new(false, 0);
     world.play([Edit(1), Wait(PAUSE - 1)]).play(CANARIES.map(|name| Label(name, STAGE, false)));
     assert_eq!(world.play([Wait(PAUSE); 3]).count(), 2);
-    assert!(world.message().contains("no canary could try the edit: none is left"), "{}", world.message());
+    assert!(world.message().contains("no canary could try the edit: no namespace is a canary"), "{}", world.message());
     let ready = get_condition(&world.status().conditions, "Ready").unwrap().message.clone();
     assert_eq!(ready, "the rollout is halted, because no canary could try the edit");
 

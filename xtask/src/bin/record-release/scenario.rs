@@ -159,7 +159,7 @@ async fn await_canary(cp: &ControlPlane) -> Result<()> {
         .await?;
 
     cp.apply_yaml(&manifests.replace("edition: first", "edition: second")).await?;
-    until(cp, CLASS, "untried", |status| status["rolloutRecord"]["awaitsCanary"] == true).await
+    until(cp, CLASS, "untried", |status| status["conditions"].to_string().contains("no canary could try")).await
 }
 
 /// A target is suspended after its first commit. Then its object gets an edit, which must not reach Git.

@@ -40,7 +40,11 @@ pub(super) fn note(class: &str, cluster: &Cluster, edit: &Edit, [now, next]: [&C
     if old_revision == revision || namespaces.is_empty() {
         return None;
     }
-    let mut state = ClassStatus::of(&stored).map(|status| RolloutState::of(&status)).unwrap_or_default();
+    let status = ClassStatus::of(&stored).unwrap_or_default();
+    // A return to a finished revision waits for no canary.
+    let is_return = status.rollout_record.as_ref().is_some_and(|record| record.earlier_revisions.contains(&revision));
+    rollout.canary.take_if(|_| is_return);
+    let mut state = RolloutState::of(&status);
     state.revision = state.revision.or(Some(old_revision));
     Some(Start { class, rollout: &rollout, revision, state, namespaces }.describe())
 }
@@ -92,6 +96,13 @@ impl Start<'_> {
     fn describe(&self) -> String {
         let canaries = self.namespaces.iter().filter(|namespace| namespace.is_canary).count();
         let way = match &self.step_sizes(false)[..] {
+            [] if canaries == 0 => {
+                return format!(
+                    "the rollout of NamespaceClass {} will halt before any namespace gets the change, because \
+                     spec.rollout.canary matches no namespace of the class. Label a canary, or run nsclass rollout promote",
+                    self.class
+                );
+            }
             [first, further @ .., last] => {
                 let mut steps = vec![counted(first, if canaries > 0 { "canary namespace" } else { "namespace" })];
                 steps.extend(further.iter().map(|size| format!("{size} more")));
@@ -101,9 +112,6 @@ impl Start<'_> {
             _ => format!("to {} all at once", counted(self.namespaces.len(), "namespace")),
         };
         let mut sentences = vec![format!("a rollout delivers the change of NamespaceClass {} {way}", self.class)];
-        if self.rollout.canary.is_some() && canaries == 0 {
-            sentences.push("spec.rollout.canary matches no namespace of the class".to_owned());
-        }
         if self.rollout.paused {
             let waiting = self.namespaces.len() - self.step_sizes(true).iter().sum::<usize>();
             if waiting > 0 {

@@ -78,7 +78,6 @@ fn c80_a_plan_counts_the_namespaces_of_the_steps_that_would_happen() {
     let rollouts = [
         json!({ "canary": named("canary"), "steps": [2, "10%", "50%"], "pause": "30m" }),
         json!({ "canary": named("canery"), "pause": "30m" }),
-        json!({ "canary": named("canery"), "steps": [3] }),
         json!({ "canary": {} }),
         json!({ "steps": [20] }),
         json!({ "canary": named("canary"), "paused": true }),
@@ -86,8 +85,7 @@ fn c80_a_plan_counts_the_namespaces_of_the_steps_that_would_happen() {
     ];
     insta::assert_snapshot!(rollouts.map(described).join("\n"), @r"
     in steps: 1 canary namespace, then 2 more, then 3 more, then the last 5. Each step must be ready for 30m
-    to 11 namespaces all at once. spec.rollout.canary matches no namespace of the class
-    in steps: 3 namespaces, then the last 8. Each step must be ready for 10m. spec.rollout.canary matches no namespace of the class
+    the rollout of NamespaceClass team will halt before any namespace gets the change, because spec.rollout.canary matches no namespace of the class. Label a canary, or run nsclass rollout promote
     to 11 namespaces all at once
     to 11 namespaces all at once
     in steps: 1 canary namespace, then the last 10. Each step must be ready for 10m. The rollout is paused, so 10 namespaces will wait until you resume it

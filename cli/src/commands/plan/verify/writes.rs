@@ -128,7 +128,12 @@ impl Target<'_> {
                 Ok(result) => {
                     findings.warning = write.warning();
                     findings.overwritten = Write::overwritten(&live, &json!(result));
-                    Outcome::Applied { uid: result.uid().unwrap_or_default(), fields: String::new(), extended: false }
+                    Outcome::Applied {
+                        uid: result.uid().unwrap_or_default(),
+                        fields: String::new(),
+                        extended: false,
+                        left_out: Vec::new(),
+                    }
                 }
                 Err(error) => outcome_of(error),
             };

@@ -30,7 +30,7 @@ use super::{
     version::{self, History, Lookups, Target, Version},
 };
 use crate::{
-    api::NamespaceClassBinding,
+    api::{NamespaceClassBinding, Revision},
     catalog::{Catalog, Successor, class_of, is_deselected, is_suspended, successor},
     claims::HomeState,
     class::{CompiledClass, inputs::BadValue, rank::Rank, template::Variable},
@@ -145,27 +145,41 @@ impl<'a> Wanted<'a> {
         let may_wait = wanted.class().is_none_or(|class| wanted.former_class.is_some() && class.has_inputs());
         if let Some(binding) = target.binding
             && target.bound().is_some()
-            && (may_wait || wanted.edit_may_meet_drift())
+            && (may_wait || wanted.edit_needs_previous())
         {
             wanted.own = OwnRevision::of(catalog, history, settings, binding)?;
         }
         Ok(wanted)
     }
 
-    /// Whether the namespace gets another revision while some of its objects may need a repair.
-    fn edit_may_meet_drift(&self) -> bool {
+    /// Whether the namespace gets another revision, and its writes must know what that changes.
+    fn edit_needs_previous(&self) -> bool {
         let applied = self.subject.binding.and_then(|binding| binding.status.as_ref()?.revision);
-        self.subject.has_suspects && self.requested.as_ref().is_some_and(|(_, version)| version.revision() != applied)
+        self.compares_edits() && self.requested.as_ref().is_some_and(|(_, version)| version.revision() != applied)
+    }
+
+    /// Some of its objects may need a repair, or it is a canary and must tell whether each edited value has arrived.
+    fn compares_edits(&self) -> bool {
+        self.subject.has_suspects || self.revision_as_canary().is_some()
+    }
+
+    /// The revision that the namespace gets, if it is a canary.
+    fn revision_as_canary(&self) -> Option<Revision> {
+        let (_, version) = self.requested.as_ref()?;
+        let labels = self.subject.namespace?.metadata.labels.as_ref()?;
+        version
+            .revision()
+            .filter(|_| version.class().and_then(CompiledClass::canary).is_some_and(|canary| canary.matches(labels)))
     }
 
     /// The objects before such an edit, or before one that changed keys of the namespace cause.
     fn previous_objects(&self, observed: &Observed, lookups: &Lookups<'_>) -> Vec<Desired> {
         let has_new_values =
             || observed.rendering().zip(observed.status()).is_some_and(|(new, old)| new.values != old.values);
-        let previous = if self.edit_may_meet_drift() {
+        let previous = if self.edit_needs_previous() {
             self.own.as_ref().map(|own| &*own.class)
         } else {
-            self.class().filter(|_| self.subject.has_suspects && has_new_values())
+            self.class().filter(|_| self.compares_edits() && has_new_values())
         };
         let Some((class, target)) = previous.zip(self.target) else { return Vec::new() };
         target.as_recorded(class, lookups, self.settings)
@@ -266,6 +280,7 @@ impl<'a> Wanted<'a> {
             },
             elsewhere: managed.map(Elsewhere::of).unwrap_or_default(),
             edit: Edit {
+                of_canary: self.revision_as_canary(),
                 previous: self.previous_objects(&observed, lookups),
                 ..Edit::of(catalog, self.requested.as_ref(), self.undone(lookups))
             },

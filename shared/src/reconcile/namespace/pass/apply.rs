@@ -164,6 +164,7 @@ fn record_success<C>(pass: &mut Pass<'_, C>, desired: &Desired, uid: String, fie
     record.state = State::Applied { uid, hashes: Hashes { manifest: desired.hash.clone(), fields } };
     record.version.clone_from(&desired.version);
     record.was_found &= !findings.was_created;
+    record.left_out = pass.situation.edit.left_out(desired, &findings.left_out, record.left_out);
 }
 
 /// Reports the failure. If the object may have changed, its record makes the next pass read the object.

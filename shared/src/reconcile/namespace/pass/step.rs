@@ -226,6 +226,8 @@ pub enum Outcome {
         fields: String,
         /// Whether others have added fields.
         extended: bool,
+        /// The fields in which others keep another value than the manifest has, each as a path in `managedFields`.
+        left_out: Vec<Vec<String>>,
     },
     /// The server accepted the deletion. Only a read proves that the object is gone.
     DeleteAccepted,

@@ -2,7 +2,7 @@
 
 use super::{fate::Fate, lifecycle::Lifecycle};
 use crate::{
-    api::{InventoryEntry, LostElement, Unknown},
+    api::{InventoryEntry, LostElement, Revision, Unknown},
     class::rank::Rank,
     identity::ObjectIdentity,
     reconcile::namespace::ObjectRef,
@@ -19,6 +19,8 @@ pub(crate) struct ObjectRecord {
     pub(crate) lifecycle: Lifecycle,
     /// It was there before its class, or may have been. Stored as `found`.
     pub(crate) was_found: bool,
+    /// In a canary: the revision with which it has left out an edited value.
+    pub(crate) left_out: Option<Revision>,
     /// It is a grant or copy that goes whatever else is wrong. Stored as `revoked`.
     pub(crate) is_withdrawn: bool,
     /// It is in another namespace than that of the binding.
@@ -117,6 +119,7 @@ impl ObjectRecord {
             state: State::read(entry),
             lifecycle: Lifecycle::read(entry.on_delete, &entry.from, entry.going, &entry.class),
             was_found: entry.found,
+            left_out: entry.left_out,
             is_withdrawn: entry.revoked,
             is_elsewhere: entry.elsewhere,
             awaits_role: entry.awaits_role,
@@ -137,6 +140,7 @@ impl ObjectRecord {
             going,
             class,
             found: self.was_found,
+            left_out: self.left_out,
             revoked: self.is_withdrawn,
             elsewhere: self.is_elsewhere,
             awaits_role: self.awaits_role,

@@ -37,7 +37,7 @@ pub(super) fn record(
     Some(Failures { revision, items })
 }
 
-/// Sets `before` in the items whose failure is old. That needs a record which names the item.
+/// Notes in each item how it has failed before the rollout. That needs a record which names the item.
 fn mark_old_failures(items: &mut [FailedItem], situation: &Situation, revision: Revision) {
     let Some(recorded) = situation.observed.status().and_then(BindingStatus::current_failures) else { return };
     let is_of_this_rollout = recorded.revision == revision || situation.edit.replaced.contains(&recorded.revision);
@@ -48,13 +48,15 @@ fn mark_old_failures(items: &mut [FailedItem], situation: &Situation, revision: 
     let recorded_before_rollout = was_finished && !is_of_this_rollout;
     for item in items {
         let Some(entry) = recorded.items.iter().find(|entry| entry.is_same_item(item)) else { continue };
-        item.before = if recorded_before_rollout {
+        let (hash, reason) = if recorded_before_rollout {
             // The rollout arrives with this pass, and the item was failing already.
-            Some(entry.hash.clone())
+            (Some(&entry.hash), &entry.reason)
         } else {
-            // The failure stays old or new, as an earlier pass has decided.
-            entry.before.clone()
+            // An earlier pass has noted how it failed before, if it did.
+            (entry.before.as_ref(), entry.reason_before.as_ref().unwrap_or(&entry.reason))
         };
+        item.before = hash.cloned();
+        item.reason_before = (hash.is_some() && *reason != item.reason).then(|| reason.clone());
     }
 }
 
@@ -121,5 +123,12 @@ impl AppliedClass<'_> {
 }
 
 fn failed_item(name: String, reason: Reason, content: &Value) -> FailedItem {
-    FailedItem { name, group: String::new(), reason: reason.to_string(), hash: short_hash(content), before: None }
+    FailedItem {
+        name,
+        group: String::new(),
+        reason: reason.to_string(),
+        hash: short_hash(content),
+        before: None,
+        reason_before: None,
+    }
 }

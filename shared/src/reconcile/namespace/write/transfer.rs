@@ -209,6 +209,11 @@ impl Transfer {
         self.kept.append(&mut self.moved);
     }
 
+    /// The paths of the values that do not arrive.
+    pub(super) fn left_out(&self) -> Vec<Vec<String>> {
+        self.left_out.iter().map(|field| field.path.clone()).collect()
+    }
+
     /// Names the dropped fields that stay and the values that do not arrive, with their managers. `None` if the whole
     /// edit takes effect.
     pub fn warning(&self) -> Option<String> {

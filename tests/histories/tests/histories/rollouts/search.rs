@@ -43,13 +43,11 @@ enum Trial {
 
 /// What the promises say about the edit that the controller has seen last.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
-#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 struct Model {
     edit: u8,
     /// The versions that have finished and were not taken back. The latest is last.
     finished: Vec<u8>,
     is_at_first_step: bool,
-    has_seen_canary: bool,
     trial: Trial,
     is_promoted: bool,
     /// Whether the edit has left its first step without proof.
@@ -67,7 +65,7 @@ impl State {
         let Self { cluster, model } = self;
         match step {
             Step::Class(change) => {
-                model.note_change(change, simulator.class(*cluster).status.halted_by.is_some());
+                model.note_change(change);
                 simulator.change_class(cluster, change);
             }
             Step::CreateAgain(version) => {
@@ -117,6 +115,7 @@ impl State {
             let mut changes = vec![Fails, IsSuspended, LeavesScope, Heals, IsDeleted];
             if name != Name::Production {
                 changes.extend([LosesLabel, Returns, NamespaceChange::WaitsToSwitch, NamespaceChange::GetsInput]);
+                changes.extend([NamespaceChange::FailsOtherwise, NamespaceChange::HoldsValue]);
                 changes.extend(simulator.waits_for_health.then_some(IsUnhealthy));
             }
             events.extend(changes.into_iter().map(|change| Step::Namespace(name, change)));
@@ -132,10 +131,12 @@ impl State {
         self
     }
 
-    /// Whether the edit reaches all namespaces if the user runs the command that the status names.
+    /// Whether the edit reaches all namespaces if the user runs the commands that the status names.
     fn finishes(mut self, simulator: &mut Simulator) -> bool {
         self.settle(simulator);
-        if let Some(command) = simulator.class(self.cluster).advice {
+        // After a resume, a rollout without canaries still needs a promotion.
+        for _ in 0..2 {
+            let Some(command) = simulator.class(self.cluster).advice else { break };
             // While the rollout is paused, `promote` says to resume it first.
             if simulator.class(self.cluster).is_paused {
                 self.take(Step::Class(ClassChange::Resume), simulator);
@@ -151,10 +152,9 @@ impl State {
 }
 
 impl Model {
-    fn note_change(&mut self, change: ClassChange, is_halted_by_namespaces: bool) {
+    fn note_change(&mut self, change: ClassChange) {
         match change {
             ClassChange::Promote => self.is_promoted = self.is_at_first_step,
-            ClassChange::Resume if is_halted_by_namespaces => self.has_seen_canary = false,
             ClassChange::PausePasses if self.trial == Trial::Running => self.trial = Trial::Passed,
             _ => {}
         }
@@ -167,12 +167,7 @@ impl Model {
             return;
         }
         if class.version != self.edit {
-            *self = Self {
-                edit: class.version,
-                is_at_first_step: true,
-                has_seen_canary: self.has_seen_canary,
-                ..self.at_rest()
-            };
+            *self = Self { edit: class.version, is_at_first_step: true, ..self.at_rest() };
         }
 
         let step = class.status.rollout.as_ref().map(|progress| progress.step);
@@ -191,10 +186,9 @@ impl Model {
 
     fn note_canaries(&mut self, simulator: &Simulator, cluster: Cluster) {
         let namespaces = NAMES.map(|name| simulator.namespace(cluster, name));
-        let canaries = || namespaces.iter().filter(|namespace| namespace.is_canary);
-        self.has_seen_canary |= canaries().next().is_some();
+        let mut canaries = namespaces.iter().filter(|namespace| namespace.is_canary);
 
-        if !canaries().any(|canary| canary.is_well && canary.version == Some(self.edit)) {
+        if !canaries.any(|canary| canary.is_well && canary.version == Some(self.edit)) {
             self.trial = Trial::NotRunning;
         } else if self.trial == Trial::NotRunning {
             self.trial = Trial::Running;
@@ -207,7 +201,7 @@ impl Model {
 
     fn may_spread(&self) -> bool {
         let is_overridden = self.is_promoted || self.finished.contains(&self.edit);
-        !self.has_escaped && (!self.has_seen_canary || self.trial == Trial::Passed || is_overridden)
+        !self.has_escaped && (self.trial == Trial::Passed || is_overridden)
     }
 }
 
@@ -317,6 +311,36 @@ fn c72_a_halt_names_a_command_if_its_canary_comes_back_without_the_label() {
     assert_eq!(simulator.namespace(state.cluster, Name::Production).version, Some(0));
     assert_eq!(simulator.class(state.cluster).advice, Some(ClassChange::Resume));
     assert!(state.finishes(&mut simulator));
+}
+
+#[test]
+fn c72_a_failure_with_another_reason_is_new_until_the_old_reason_is_back() {
+    use NamespaceChange::{Fails, FailsOtherwise};
+
+    let (mut simulator, mut state) = start(false, &NAMES);
+    let mut halted_after = |steps: &[Step]| {
+        for step in steps {
+            state.take(*step, &mut simulator);
+        }
+        state.settle(&mut simulator);
+        simulator.class(state.cluster).status.halted_by.clone().unwrap_or_default()
+    };
+    let [fails, fails_otherwise] = [Fails, FailsOtherwise].map(|change| Step::Namespace(Name::Canary, change));
+
+    assert!(halted_after(&[Step::Class(ClassChange::Pause), fails, Step::Reconcile(Name::Canary)]).is_empty());
+    assert_eq!(halted_after(&[fails_otherwise]), ["n0"]);
+    assert!(halted_after(&[fails]).is_empty());
+}
+
+#[test]
+fn c131_a_canary_that_keeps_its_own_value_halts_the_rollout() {
+    let (mut simulator, mut state) = start(false, &ONE_CANARY);
+    state.take(Step::Namespace(Name::Canary, NamespaceChange::HoldsValue), &mut simulator);
+    state.settle(&mut simulator);
+
+    assert_eq!(simulator.namespace(state.cluster, Name::Production).version, Some(0));
+    let halt = simulator.class(state.cluster).status.halt().unwrap();
+    assert!(halt.contains("n0 keeps its own value in ResourceQuota compute"), "{halt}");
 }
 
 const ONE_CANARY: [Name; 2] = [Name::Canary, Name::Production];

@@ -7,7 +7,7 @@ use crate::{
     catalog::Catalog,
     class::CompiledClass,
     identity::ObjectIdentity,
-    reconcile::namespace::{Desired, Version},
+    reconcile::namespace::{Desired, Version, live::fields::PathStep},
 };
 
 #[derive(Clone, Debug, Default)]
@@ -19,7 +19,9 @@ pub(crate) struct Edit {
     /// During a rollout of the requested class: the revisions that all its namespaces had, and that were not taken back.
     pub(crate) finished: Option<Vec<Revision>>,
     pub(crate) undone: Option<Undone>,
-    /// The objects as they were last applied, if they get an edit and may have drifted.
+    /// The revision that is due, if the namespace is a canary.
+    pub(crate) of_canary: Option<Revision>,
+    /// The objects as they were last applied, if they get an edit and may have drifted, or are in a canary.
     pub(crate) previous: Vec<Desired>,
 }
 
@@ -46,8 +48,28 @@ impl Edit {
             replaced: recorded("replaced"),
             finished: previous.map(|previous| [recorded("earlierRevisions"), vec![previous]].concat()),
             undone,
+            of_canary: None,
             previous: Vec::new(),
         }
+    }
+
+    /// The revision with which an object of a canary has left out an edited value, after a write that has left out the
+    /// values at `paths` (class.md C131). Without the previous manifest, each value counts as edited.
+    pub(crate) fn left_out(
+        &self,
+        desired: &Desired,
+        paths: &[Vec<String>],
+        before: Option<Revision>,
+    ) -> Option<Revision> {
+        fn at<'a>(manifest: &'a serde_json::Value, path: &[String]) -> Option<&'a serde_json::Value> {
+            path.iter().try_fold(manifest, |parent, key| PathStep::parse(key).of(parent))
+        }
+
+        let revision = self.of_canary.filter(|_| !paths.is_empty())?;
+        let previous = self.previous_manifest(&desired.identity);
+        let is_edited =
+            |path: &Vec<String>| previous.is_none_or(|previous| at(previous, path) != at(&desired.manifest, path));
+        if paths.iter().any(is_edited) { Some(revision) } else { before }
     }
 
     pub(crate) fn previous_manifest(&self, object: &ObjectIdentity) -> Option<&serde_json::Value> {

@@ -69,6 +69,8 @@ pub(super) struct Findings {
     pub(super) was_write_sent: bool,
     /// The UID for which an update was sent.
     pub(super) updated_uid: Option<String>,
+    /// The fields in which the update has left the values of others.
+    pub(super) left_out: Vec<Vec<String>>,
     /// For a role binding: the subjects that keep a role which the manifest does not give them. `None` if these
     /// subjects are unknown, and empty if there are none.
     pub(super) holders: Option<Holders>,
@@ -334,9 +336,12 @@ impl<C: Cluster> Applier<'_, '_, C> {
     async fn update(&mut self, uid: String) -> Result<Applied, Break> {
         let outcome = self.write(self.apply_step(Precondition::Uid(uid.clone()))).await?;
         self.findings.updated_uid = Some(uid.clone());
+        if let Outcome::Applied { left_out, .. } = &outcome {
+            self.findings.left_out.clone_from(left_out);
+        }
         let must_be_exact = self.desired.exact && self.repairs();
         match outcome {
-            Outcome::Applied { uid, fields, extended } if must_be_exact && (extended || self.is_suspect) => {
+            Outcome::Applied { uid, fields, extended, .. } if must_be_exact && (extended || self.is_suspect) => {
                 self.replace(uid, fields).await
             }
             Outcome::Applied { uid, fields, .. } => Ok(Applied::Written { uid, fields }),

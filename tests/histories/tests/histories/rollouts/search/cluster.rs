@@ -45,6 +45,10 @@ pub(super) enum ClassChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum NamespaceChange {
     Fails,
+    /// It has the label that the item reads, and admission refuses the object.
+    FailsOtherwise,
+    /// A team takes the field that each edit changes.
+    HoldsValue,
     IsUnhealthy,
     IsSuspended,
     LeavesScope,
@@ -185,6 +189,7 @@ impl Simulator {
     fn write(&self, operator: &mut Operator, version: u8, is_paused: bool) {
         let pause = format!("{PAUSE}s");
         let mut annotations = json!({ OWNER: "{{ .Namespace.Labels.owner }}", "size": "{{ .Inputs.size }}" });
+        annotations["nsclass.io/drift"] = json!("Ignore");
         if self.waits_for_health {
             annotations["nsclass.io/wait-for"] = json!("Ready");
             annotations["nsclass.io/wait-timeout"] = json!(pause);
@@ -250,11 +255,20 @@ impl Simulator {
     fn changed_namespace(&mut self, number: usize, name: Name, change: NamespaceChange) -> usize {
         let mut server = self.namespaces[number].server.clone();
         let identity = Host::Namespace.identity(server.name);
+        let quota = Item::Quota.identity(server.name);
         let stage = if name == Name::Production { "production" } else { "canary" };
         let mut patch = |metadata: Value| server.patch(&identity, &json!({ "metadata": metadata }));
 
         match change {
             NamespaceChange::Fails => patch(json!({ "labels": { OWNER: null } })),
+            NamespaceChange::FailsOtherwise => {
+                patch(json!({ "labels": { OWNER: "a" } }));
+                server.denies_applies = true;
+            }
+            NamespaceChange::HoldsValue => {
+                let spec = server.objects.get(&quota).map(|quota| quota.json["spec"].clone());
+                server.held_spec = server.held_spec.take().or(spec);
+            }
             NamespaceChange::IsUnhealthy => {}
             NamespaceChange::IsSuspended => patch(json!({ "annotations": { SUSPEND: "true" } })),
             NamespaceChange::LeavesScope => patch(json!({ "labels": { OUTSIDE: "true" } })),
@@ -262,6 +276,10 @@ impl Simulator {
             NamespaceChange::GetsInput => patch(json!({ "labels": { SIZE: null } })),
             NamespaceChange::Heals => {
                 patch(json!({ "labels": { OWNER: "a", OUTSIDE: null, SIZE: null }, "annotations": { SUSPEND: null } }));
+                server.denies_applies = false;
+                if let Some((wanted, quota)) = server.held_spec.take().zip(server.objects.get_mut(&quota)) {
+                    quota.json["spec"] = wanted;
+                }
             }
             NamespaceChange::LosesLabel => patch(json!({ "labels": { STAGE: null } })),
             NamespaceChange::IsDeleted => server.delete(&identity),
@@ -306,7 +324,10 @@ impl Simulator {
     /// Namespaces that differ only in their resource versions get the same number.
     fn number_namespace(&mut self, server: Server, is_unhealthy: bool) -> usize {
         let binding = server.binding.as_ref().map(|binding| (&binding.spec, &binding.status));
-        let key = format!("{:?}", (server.name, &server.objects, binding, is_unhealthy));
+        let key = format!(
+            "{:?}",
+            (server.name, &server.objects, server.denies_applies, &server.held_spec, binding, is_unhealthy)
+        );
 
         *self.numbers.entry(key).or_insert_with(|| {
             let labels = server.host(Host::Namespace).map_or(&Value::Null, |host| &host.json["metadata"]["labels"]);
