@@ -44,7 +44,7 @@ Examples:
   # New labels and keys: who gains and loses a role
   nsclass plan -f namespaces/payments.yaml
 
-  # Also ask the API server about one namespace of each group
+  # Also ask the API server about each namespace that changes
   nsclass plan -f classes/ --check
 
   # Which existing objects are taken over
@@ -114,8 +114,8 @@ pub(crate) struct Plan {
     /// Show the existing objects that the classes take over, assuming `adoption: Adopt` where it is not set; without -f, those of all classes
     #[arg(long)]
     adopt: bool,
-    /// Also send the changes to the API server as dry runs: for one namespace of each group, or for all
-    #[arg(long, value_enum, value_name = "WHICH", num_args = 0..=1, require_equals = true, default_missing_value = "one")]
+    /// Also send the changes to the API server as dry runs: for all namespaces, or for one of each group
+    #[arg(long, value_enum, value_name = "WHICH", num_args = 0..=1, require_equals = true, default_missing_value = "all")]
     check: Option<Check>,
     /// Exit with 3 if the plan has one of these, and with 0 for other changes
     #[arg(long, value_enum, value_name = "WHAT", value_delimiter = ',')]

@@ -143,13 +143,17 @@ async fn c84_a_plan_for_a_pull_request_says_only_what_it_knows_and_text_stays_te
     terminal.write("class.yaml", &class)?;
     let plan = |more: &str| terminal.nsclass(&format!("plan -f @/class.yaml --config @/config {more}"));
 
-    let report: Value = serde_json::from_str(&plan("--check -o json").exits_with(1).await?)?;
+    let report: Value = serde_json::from_str(&plan("--check=one -o json").exits_with(1).await?)?;
     let only = |short| json!([world.name(short)]);
     ensure!(report["check"] == json!({ "asked": only("a"), "notAsked": 2 }), "{report}");
     ensure!(report["groups"][0]["problems"] == json!([]) && report["groups"][1]["namespaces"] == only("a"), "{report}");
     ensure!(report["suspended"] == only("suspended") && report["outOfScope"] == only("out"), "{report}");
-    plan("--check --fail-on removals").exits_with(0).await?;
-    says(&plan("--check --fail-on blocked,removals").exits_with(3).await?, &["Not asked: 2 namespaces", "Suspended"])?;
+    let sampled = plan("--check=one --fail-on removals").exits_with(0).await?;
+    says(&sampled, &["Passed, if one namespace stands for its group", "gave no dry run to 2 namespaces"])?;
+    says(
+        &plan("--check --fail-on blocked,removals").exits_with(3).await?,
+        &["Asked the API server about 3 namespaces", "Suspended"],
+    )?;
 
     terminal.write("class.yaml", class.replace("Zoë", "'{{ .Namespace.Annotations.note | int }}'"))?;
     let said = plan("-o markdown --color always").exits_with(1).await?;

@@ -289,13 +289,8 @@ fn conclusion(report: &Report, layout: &Layout<'_>) -> Vec<String> {
     }
 
     lines.extend(left_out(report, text, most_entries));
-    if let Some(Asked { asked, not_asked }) = report.check.as_ref().filter(|check| !check.asked.is_empty()) {
-        let others = if *not_asked > 0 {
-            format!(" Not asked: {}; use --check=all.", namespaces(*not_asked))
-        } else {
-            String::new()
-        };
-        lines.push(format!("Asked the API server about {}, except for copies and deletions.{others}\n", listed(asked)));
+    if let Some(Asked { asked, .. }) = report.check.as_ref().filter(|check| !check.asked.is_empty()) {
+        lines.push(format!("Asked the API server about {}, except for copies and deletions.\n", listed(asked)));
     }
 
     let is_in_verdict = |note: &str| report.conditions_of_verdict().any(|condition| condition.words == note);

@@ -26,7 +26,7 @@ use nsclass_shared::{
     },
     runtime::{ServedKinds, try_to_create},
     scope::WatchedNamespace,
-    text::first_few,
+    text::{counted, first_few},
 };
 use serde_json::{Value, json};
 
@@ -41,7 +41,10 @@ use crate::{
         change::{Cluster, Edit},
         compare::namespace::is_always_replaced,
         findings::effect::{self, Effect},
-        report::{self, Group, Report},
+        report::{
+            self, Group, Report,
+            fail_on::{Condition, FailOn},
+        },
     },
     output::progress,
     preview::{
@@ -55,8 +58,8 @@ use crate::{
 /// The namespaces in which changes are checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Check {
-    One,
     All,
+    One,
 }
 
 /// The API server that is asked.
@@ -156,6 +159,13 @@ pub(crate) async fn ask(
 
     let not_asked = report.groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
     report.check = Some(report::Asked { asked: asked.clone(), not_asked });
+    if not_asked > 0 {
+        report.depend_on(Condition {
+            checks: &[FailOn::Blocked, FailOn::Removals],
+            clause: "one namespace stands for its group".to_owned(),
+            words: format!("--check=one gave no dry run to {}", counted(not_asked, "namespace")),
+        });
+    }
     let findings = answers
         .iter()
         .flat_map(|(name, answer)| answer.shared.iter().map(move |(object, found)| (name, object, found)));
