@@ -71,7 +71,7 @@ pub(crate) struct Report {
     /// Where losses could not be checked, and why.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) losses_not_checked: Vec<String>,
-    /// What is left out without an effect on the exit code.
+    /// The objects that are left out.
     #[serde(skip)]
     pub(crate) not_compared: Vec<Gap>,
     /// What the checks take to be true.
@@ -220,22 +220,20 @@ impl Report {
 
     pub(crate) fn add_gaps(&mut self, gaps: impl IntoIterator<Item = Gap>) {
         for gap in gaps {
-            if gap.is_tolerated {
-                self.notes.push(format!("not compared: {}", gap.words));
-                self.not_compared.push(gap);
-                continue;
-            }
-
-            for check in gap.checks {
+            let words = if gap.is_left_out { format!("not compared: {}", gap.words) } else { gap.words.clone() };
+            for check in gap.checks.iter().filter(|_| !gap.is_tolerated) {
                 match check {
-                    FailOn::Removals => self.removals_not_checked.push(gap.words.clone()),
-                    FailOn::Workloads => self.workloads_not_checked.push(gap.words.clone()),
-                    FailOn::Network => self.network_not_checked.push(gap.words.clone()),
-                    FailOn::Losses => self.losses_not_checked.push(gap.words.clone()),
+                    FailOn::Removals => self.removals_not_checked.push(words.clone()),
+                    FailOn::Workloads => self.workloads_not_checked.push(words.clone()),
+                    FailOn::Network => self.network_not_checked.push(words.clone()),
+                    FailOn::Losses => self.losses_not_checked.push(words.clone()),
                     FailOn::Blocked => {}
                 }
             }
-            self.notes.push(gap.words);
+            self.notes.push(words);
+            if gap.is_left_out {
+                self.not_compared.push(gap);
+            }
         }
     }
 

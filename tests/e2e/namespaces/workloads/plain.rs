@@ -56,7 +56,7 @@ async fn c133_plain_objects_are_compared_with_the_role_of_the_example_and_named_
         let harmful = files(placed(bad));
         eventually("the plan fails", async || says(&plan(&world, &job, &harmful, CHECKS, 3).await?, &[words])).await?;
         says(
-            &plan(&world, &reader, &harmful, CHECKS, 0).await?,
+            &plan(&world, &reader, &harmful, CHECKS, 2).await?,
             &["Not compared", &format!("{resource} outside classes")],
         )?;
     }

@@ -63,7 +63,7 @@ pub(crate) async fn add(client: &Client, kinds: &BTreeSet<String>, files: &Files
         }
         if !forbidden.is_empty() {
             let what = format!("{} outside classes, because you may not list them", forbidden.join(", "));
-            gaps.push(Gap::tolerated(FailOn::of(topic), what));
+            gaps.push(Gap::left_out(FailOn::of(topic), what));
         }
     }
     input.listed_kinds.extend(kinds.iter().cloned());

@@ -34,17 +34,23 @@ pub(crate) enum FailOn {
 pub(crate) struct Gap {
     pub(super) checks: Vec<FailOn>,
     pub(super) words: String,
-    /// Whether the verdict only names it, and the checks can still pass.
+    /// Whether the checks can still pass.
     pub(super) is_tolerated: bool,
+    /// Whether it is about objects that the plan leaves out. The verdict then says "Not compared".
+    pub(super) is_left_out: bool,
 }
 
 impl Gap {
     pub(crate) fn new(checks: &[FailOn], words: String) -> Self {
-        Self { checks: checks.to_vec(), words, is_tolerated: false }
+        Self { checks: checks.to_vec(), words, is_tolerated: false, is_left_out: false }
+    }
+
+    pub(crate) fn left_out(checks: &[FailOn], words: String) -> Self {
+        Self { is_left_out: true, ..Self::new(checks, words) }
     }
 
     pub(crate) fn tolerated(checks: &[FailOn], words: String) -> Self {
-        Self { is_tolerated: true, ..Self::new(checks, words) }
+        Self { is_tolerated: true, ..Self::left_out(checks, words) }
     }
 }
 
