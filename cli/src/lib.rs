@@ -23,6 +23,7 @@
 //! | `classes` | Reads classes and their includes | `rollout`, `suspend`, `allow-removals` |
 //! | `revisions` | Reads the stored revisions of a class | `rollout`, `dashboard` |
 
+mod alike;
 mod applier;
 mod args;
 mod checks;

@@ -34,6 +34,7 @@ use serde_json::{Value, json};
 
 use super::{Input, Knowledge, Mode, scope};
 use crate::{
+    alike,
     input::{self, Document, namespace_mistakes, schema},
     output::{Output, Style},
     preview::keys::{ReadKeys, SCHEMAS, mistyped_class_label},
@@ -71,6 +72,7 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
         only_class: if mode.is_validate() { None } else { input.only_class() },
         out,
         outcome: RenderOutcome::default(),
+        wrong_values: BTreeMap::new(),
     };
 
     let checked: BTreeMap<_, _> =
@@ -98,6 +100,8 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
         }
     }
 
+    run.say_wrong_values();
+
     let mut items = checked.values().flatten().flat_map(|checked| checked.class.compiled.items());
     let has_failed = run.outcome.has_errors || (mode.is_validate() && crate::output::has_warned());
     if has_failed && knowledge.config.is_none() && items.any(|item| item.target().is_some()) {
@@ -116,6 +120,17 @@ struct Run<'a> {
     only_class: Option<&'a str>,
     out: &'a Output,
     outcome: RenderOutcome,
+    /// For `validate`: the findings in rendered objects, by class, path and shape. They are printed last, so that one
+    /// mistake in an item is printed once.
+    wrong_values: BTreeMap<(String, String, String), Vec<WrongValue>>,
+}
+
+/// A finding in an object of one namespace.
+struct WrongValue {
+    namespace: String,
+    /// What its message begins with, if no other namespace has it.
+    prefix: String,
+    finding: Finding,
 }
 
 /// A class with those that it includes, and the findings that were printed for it.
@@ -271,7 +286,16 @@ impl<'a> Run<'a> {
             self.outcome.objects.push((title, metadata.manifest(name)));
         }
         for object in rendered.objects {
-            findings.extend(self.check_object(checked, &object, &variables));
+            for finding in self.check_object(checked, &object, &variables) {
+                if !self.mode.is_validate() || checked.findings.contains(&finding) {
+                    findings.push(finding);
+                    continue;
+                }
+                let shape = alike::shape(&self.message(&finding), name);
+                let key = (author(class, &finding).to_owned(), finding.path.clone(), shape);
+                let wrong = WrongValue { namespace: name.to_owned(), prefix: format!("{place}{prefix}"), finding };
+                self.wrong_values.entry(key).or_default().push(wrong);
+            }
             self.outcome.objects.push((format!("{prefix}{}", object.item.label), object.manifest));
         }
 
@@ -284,6 +308,24 @@ impl<'a> Run<'a> {
             self.outcome.is_incomplete = true;
             let text = format!("{place}{prefix}left out of the object: {finding} ({})", finding.reason);
             self.out.complain(Style::Bad, "error", &text);
+        }
+    }
+
+    /// A wrong value in several namespaces points at its item, and one in a single namespace at that namespace.
+    fn say_wrong_values(&mut self) {
+        for ((class, path, _), wrong) in std::mem::take(&mut self.wrong_values) {
+            let first = &wrong[0];
+            let Some(document) = self.input.classes.get(&class).filter(|_| wrong.len() > 1) else {
+                self.say(&first.prefix, &first.finding);
+                continue;
+            };
+            let messages: Vec<String> = wrong.iter().map(|it| self.message(&it.finding)).collect();
+            let names: Vec<&String> = wrong.iter().map(|it| &it.namespace).collect();
+            let general =
+                alike::general(&Vec::from_iter(names.iter().copied().zip(messages.iter().map(String::as_str))));
+            let text =
+                format!("{}: NamespaceClass {class}, in {}: {general}", document.place(&path), alike::places(&names));
+            self.say_as(&first.finding, &text);
         }
     }
 
@@ -343,13 +385,21 @@ impl<'a> Run<'a> {
     }
 
     fn say(&mut self, prefix: &str, finding: &Finding) {
-        let text = format!("{prefix}{} ({})", describe(finding, self.kinds.is_ready()), finding.reason);
+        self.say_as(finding, &format!("{prefix}{}", self.message(finding)));
+    }
+
+    fn message(&self, finding: &Finding) -> String {
+        format!("{} ({})", describe(finding, self.kinds.is_ready()), finding.reason)
+    }
+
+    /// Prints a text with the severity of a finding.
+    fn say_as(&mut self, finding: &Finding, text: &str) {
         if finding.is_error() {
-            self.error(&text);
+            self.error(text);
         } else if finding.is_note() {
-            self.note(&text);
+            self.note(text);
         } else {
-            self.warn(&text);
+            self.warn(text);
         }
     }
 

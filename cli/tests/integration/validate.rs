@@ -308,3 +308,31 @@ fn c152_a_selector_that_an_unset_variable_has_widened_fails_the_check_and_the_pl
         assert!(actual == code && said.contains(words), "{arguments}: {actual}: {said}");
     }
 }
+
+#[test]
+fn c86_one_mistake_in_an_item_is_printed_once_and_points_at_the_class() {
+    let class = |request: &str| {
+        let limits = format!(
+            "[{{ type: Container, default: {{ memory: '{{{{ .Inputs.memory }}}}' }}, defaultRequest: {{ memory: {request} }} }}]"
+        );
+        let item = format!(
+            "{{ apiVersion: v1, kind: LimitRange, metadata: {{ name: '{{{{ .Namespace.Name }}}}-limits' }}, spec: {{ limits: {limits} }} }}"
+        );
+        let spec = format!("{{ inputs: {{ memory: {{ type: quantity, default: 1Gi }} }}, resources: [{item}] }}");
+        format!("{{ apiVersion: nsclass.io/v1alpha1, kind: NamespaceClass, metadata: {{ name: team }}, spec: {spec} }}")
+    };
+    let namespaces = ["shop", "web", "pay"].map(|name| {
+        format!(
+            "{{ apiVersion: v1, kind: Namespace, metadata: {{ name: {name}, labels: {{ nsclass.io/name: team }} }} }}"
+        )
+    });
+    let namespaces = namespaces.join("\n---\n");
+    let class = class("2Gi");
+    let files = [("new.yaml", &*class), ("namespaces.yaml", &*namespaces)];
+
+    let (code, said) = nsclass(&files, "validate -f new.yaml -f namespaces.yaml");
+
+    let errors: Vec<&str> = said.lines().filter(|line| line.contains("is greater than")).collect();
+    assert!(code != 0 && errors.len() == 1, "{said}");
+    assert!(errors[0].contains("new.yaml:1") && errors[0].contains("in 3 namespaces ("), "{said}");
+}

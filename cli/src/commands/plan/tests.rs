@@ -175,6 +175,33 @@ fn c80_a_change_of_a_variable_is_shown_with_its_values() {
 }
 
 #[test]
+fn c86_a_text_that_keeps_its_value_is_no_change_and_only_changed_lines_list_values() {
+    let about = |owner: &str, version: &str| {
+        let data = json!({ "owner": owner, "team": "{{ .Namespace.Labels.team }}", "version": version });
+        class("team", &json!({ "resources": [map("about", &data)] }))
+    };
+    let cluster = Cluster::settled(&[about("{{ .Namespace.Labels.own }}", "one")], {
+        let mut namespaces = teams(2);
+        for namespace in &mut namespaces {
+            let name = namespace.name_any();
+            namespace.labels_mut().insert("own".to_owned(), name);
+        }
+        namespaces
+    });
+    insta::assert_snapshot!(text(&cluster.plan(&edit(about("{{ .Namespace.Name }}", "two")))), @r"
+    NamespaceClass team: 2 namespaces
+
+    2 namespaces: ns-0, ns-1
+      ConfigMap about changes
+           team: (differs)
+        -  version: one
+        +  version: two
+
+    Total for 2 namespaces: 2 objects to change.
+    ");
+}
+
+#[test]
 fn c80_a_deleted_class_says_when_and_how_fast_its_objects_are_removed() {
     let cluster = Cluster::settled(&[team(53, &[])], teams(40));
     let report = cluster.plan(&Edit { deleted: vec!["team".to_owned()], ..Edit::default() });

@@ -50,6 +50,30 @@ impl General {
         manifest.hash(&mut hasher);
         Self { manifest, hash: hasher.finish() }
     }
+
+    /// This manifest with the texts of `other` wherever both mean the same in a namespace.
+    pub(crate) fn aligned_with(&self, other: &Self, namespace: &str) -> Self {
+        fn align(value: &mut Value, other: &Value, namespace: &str) {
+            match (value, other) {
+                (Value::String(text), Value::String(other))
+                    if text.replace(ANY_NAME, namespace) == other.replace(ANY_NAME, namespace) =>
+                {
+                    text.clone_from(other);
+                }
+                (Value::Array(values), Value::Array(others)) => {
+                    values.iter_mut().zip(others).for_each(|(value, other)| align(value, other, namespace));
+                }
+                (Value::Object(fields), _) => {
+                    fields.iter_mut().for_each(|(key, value)| align(value, &other[key], namespace));
+                }
+                _ => {}
+            }
+        }
+
+        let mut manifest = Value::clone(&self.manifest);
+        align(&mut manifest, &other.manifest, namespace);
+        Self::new(manifest.into())
+    }
 }
 
 /// Replaces the placeholders of [`Classes::manifests`].

@@ -29,6 +29,7 @@ use super::{
     lists,
 };
 use crate::{
+    alike::NAME_VARIABLE,
     commands::plan::{
         change::state::Write,
         findings::{
@@ -313,7 +314,7 @@ impl Comparison<'_> {
         let fields = adopted.map(|existing| existing.fields);
         let diff = match adopted {
             Some(existing) => existing.diff.clone(),
-            None => self.cached_diff(object, action, old, new),
+            None => self.cached_diff(object, home, action, old, new),
         };
 
         Change {
@@ -335,6 +336,7 @@ impl Comparison<'_> {
     fn cached_diff(
         &mut self,
         object: &ObjectIdentity,
+        home: &str,
         action: Action,
         old: Option<&General>,
         new: Option<&General>,
@@ -344,8 +346,16 @@ impl Comparison<'_> {
 
         match (old, new) {
             (Some(old), Some(new)) if action == Action::Update => {
-                let entry = self.diffs.entry((old.hash, new.hash));
-                entry.or_insert_with(|| diff(Value::clone(&old.manifest), Value::clone(&new.manifest)).into()).clone()
+                let mut diff_from = |old: &General| {
+                    let entry = self.diffs.entry((old.hash, new.hash));
+                    entry
+                        .or_insert_with(|| diff(Value::clone(&old.manifest), Value::clone(&new.manifest)).into())
+                        .clone()
+                };
+                // A text that begins or ceases to read the name of the namespace can keep its value.
+                let general = diff_from(old);
+                let changes_name = general.lines().any(|line| !line.starts_with(' ') && line.contains(NAME_VARIABLE));
+                if changes_name { diff_from(&old.aligned_with(new, home)) } else { general }
             }
             (_, Some(new)) if action == Action::Create || updates_account => self
                 .diffs

@@ -7,7 +7,7 @@ use nsclass_shared::{
 };
 
 use super::{Group, Outcome, Report, Verdict, summary};
-use crate::{commands::plan::findings::network::Finding, guardrails::object::Topic};
+use crate::{alike::places, commands::plan::findings::network::Finding, guardrails::object::Topic};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(crate) enum FailOn {
@@ -153,7 +153,7 @@ fn blocked(report: &Report) -> Vec<String> {
     for Group { namespaces, effect } in &report.groups {
         let on_the_way = effect.earlier_revision.iter().flat_map(|earlier| &earlier.problems);
         let problems = effect.problems.iter().chain(on_the_way);
-        causes.extend(problems.map(|problem| format!("{}: {problem}", summary::places(namespaces))));
+        causes.extend(problems.map(|problem| format!("{}: {problem}", places(namespaces))));
     }
     causes
 }
@@ -170,9 +170,7 @@ fn removals(report: &Report) -> Vec<String> {
 
     if causes.is_empty() {
         let paced = report.groups.iter().filter(|group| group.effect.paced.is_some());
-        causes.extend(
-            paced.map(|group| format!("most objects leave their class in {}", summary::places(&group.namespaces))),
-        );
+        causes.extend(paced.map(|group| format!("most objects leave their class in {}", places(&group.namespaces))));
     }
     causes
 }

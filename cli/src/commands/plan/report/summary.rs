@@ -5,10 +5,11 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use nsclass_shared::text::{and_more, counted, few, first_few};
+use nsclass_shared::text::{counted, few, first_few};
 
 use super::{Group, Permissions, Report};
 use crate::{
+    alike::{MAX_VALUES, places, rarest_first},
     commands::plan::findings::{
         access::{Access, Direction, LeftBehind, Orphan, Shift},
         effect::{Action, Change, NAMESPACES, WrongOrder},
@@ -19,8 +20,6 @@ use crate::{
 
 /// The most verbs and resources in a sentence. JSON has all of them under `permissions`.
 const MAX_PERMISSION_WORDS: usize = 30;
-/// The most values of one field in a line, or subjects of one role.
-const MAX_VALUES: usize = 5;
 
 /// The name of a changed object, for people.
 pub(crate) fn object(change: &Change) -> &str {
@@ -119,20 +118,6 @@ fn shifts_of_one_role(shifts: &[&Access], text: fn(&str) -> String) -> String {
     let subjects =
         shifts.iter().map(|access| (access.shift.grant.subject.as_str(), Vec::from_iter(&access.namespaces))).collect();
     text(&format!("{} subjects {verb} {}{until}: {}", shifts.len(), grant.role, rarest_first(subjects, str::to_owned)))
-}
-
-/// Some values with their namespaces. The most common one comes last, also if others are left out.
-pub(super) fn rarest_first(values: BTreeMap<&str, Vec<&String>>, words: impl Fn(&str) -> String) -> String {
-    let mut values = Vec::from_iter(values);
-    values.sort_by_key(|(_, namespaces)| namespaces.len());
-    let hidden = values.len().saturating_sub(MAX_VALUES);
-    if hidden > 0 {
-        values.drain(MAX_VALUES - 1..values.len() - 1);
-    }
-
-    let shown: Vec<String> =
-        values.iter().map(|(value, namespaces)| format!("{} in {}", words(value), places(namespaces))).collect();
-    format!("{}{}", shown.join("; "), and_more(hidden))
 }
 
 pub(crate) fn shift(access: &Access, text: fn(&str) -> String) -> String {
@@ -316,9 +301,4 @@ pub(crate) fn totals(report: &Report) -> String {
         .chain(report.removed_namespaces())
         .collect();
     format!("Total for {}: {counts}.", counted(names.len(), "namespace"))
-}
-
-pub(crate) fn places(namespaces: &[impl AsRef<str>]) -> String {
-    let named = first_few(namespaces.iter().map(AsRef::as_ref), ", ");
-    if namespaces.len() == 1 { named } else { format!("{} ({named})", counted(namespaces.len(), "namespace")) }
 }

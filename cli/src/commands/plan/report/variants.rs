@@ -1,16 +1,17 @@
-//! Joins the changes that differ between namespaces only in values, so that people read each edit once (class.md C86).
+//! Joins the changes and problems that differ between namespaces only in values, so that people read each once (class.md C86).
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::{Group, summary::rarest_first};
-use crate::commands::plan::findings::effect::{Change, Effect};
+use super::Group;
+use crate::{
+    alike::{self, PLACEHOLDER, rarest_first},
+    commands::plan::findings::effect::{Change, Effect},
+};
 
-/// Stands in a difference for a value that is listed below it.
-const PLACEHOLDER: &str = "(differs)";
 /// The most fields that are listed below one difference.
 const MAX_FIELDS: usize = 10;
 
-/// The groups, with one change for all that differ only in values, and one group for all that are then the same.
+/// The groups, with one change or problem for all that differ only in values, and one group for all that are then the same.
 pub(super) fn joined(groups: &[Group]) -> Vec<Group> {
     let mut variants = HashMap::<_, Vec<(&Change, &[String])>>::new();
     for Group { namespaces, effect } in groups {
@@ -20,15 +21,39 @@ pub(super) fn joined(groups: &[Group]) -> Vec<Group> {
     }
     let general: HashMap<_, Change> = variants.into_iter().map(|(key, variants)| (key, general(&variants))).collect();
 
+    let general_problems = general_problems(groups);
+
     let mut joined = HashMap::<Effect, Vec<String>>::new();
     for Group { namespaces, effect } in groups {
-        let changes = effect.changes.iter().map(|change| general[&(&effect.class, shape(change))].clone()).collect();
-        joined.entry(Effect { changes, ..effect.clone() }).or_default().extend_from_slice(namespaces);
+        let changes: Vec<Change> =
+            effect.changes.iter().map(|change| general[&(&effect.class, shape(change))].clone()).collect();
+        let mut by_problems = BTreeMap::<Vec<&String>, Vec<String>>::new();
+        for name in namespaces {
+            let general = |problem: &String| &general_problems[&(&effect.class, alike::shape(problem, name))];
+            let mut problems: Vec<&String> = effect.problems.iter().map(general).collect();
+            problems.dedup();
+            by_problems.entry(problems).or_default().push(name.clone());
+        }
+        for (problems, names) in by_problems {
+            let problems = problems.into_iter().cloned().collect();
+            joined.entry(Effect { changes: changes.clone(), problems, ..effect.clone() }).or_default().extend(names);
+        }
     }
 
     let mut groups: Vec<Group> = joined.into_iter().map(|(effect, namespaces)| Group { namespaces, effect }).collect();
     super::sort(&mut groups);
     groups
+}
+
+/// One problem for each class and shape.
+fn general_problems(groups: &[Group]) -> HashMap<(&String, String), String> {
+    let mut variants = HashMap::<_, Vec<_>>::new();
+    for Group { namespaces, effect } in groups {
+        for (name, problem) in namespaces.iter().flat_map(|name| effect.problems.iter().map(move |it| (name, it))) {
+            variants.entry((&effect.class, alike::shape(problem, name))).or_default().push((name, problem.as_str()));
+        }
+    }
+    variants.into_iter().map(|(key, variants)| (key, alike::general(&variants))).collect()
 }
 
 /// The change without its values.
@@ -78,7 +103,11 @@ fn general(variants: &[(&Change, &[String])]) -> Change {
         }
         let start = split(line).0;
         lines.push(format!("{start}{PLACEHOLDER}"));
-        let before = if line.starts_with('-') { "before, " } else { "" };
+        let before = match line.chars().next() {
+            Some('-') => "before, ",
+            Some('+') => "",
+            _ => continue,
+        };
         fields.push((format!("{before}{}", start.trim_start_matches(['+', '-', ' '])), values));
     }
 

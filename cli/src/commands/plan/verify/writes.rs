@@ -19,11 +19,11 @@ use nsclass_shared::{
 use serde_json::{Value, json};
 
 use crate::{
+    alike::places,
     cluster::with_managers,
     commands::plan::report::{
         Overwritten, Report,
         fail_on::{Condition, FailOn},
-        summary::places,
     },
     pages::ignore_not_found,
 };
