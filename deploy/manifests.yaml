@@ -149,7 +149,7 @@ data:
       workers: 32
       periodicPassSeconds: 600
       namespaceFinalizer: WhenOwed
-      markProtected: false
+      markProtected: true
     webhook:
       address: "[::]:8443"
       adminAddress: "[::]:8080"
@@ -1764,11 +1764,14 @@ spec:
                 default: Refuse
                 description: What to do if an object with the name of an item already
                   exists and is not from this class. `Refuse` leaves it unchanged
-                  and reports `NotOwned`; the other items are still applied. `Adopt`
-                  takes it over, unless it belongs to another namespace or another
-                  instance of the operator.
+                  and reports `NotOwned`; the other items are still applied. `IfEqual`
+                  takes it over only if that changes none of its fields, and later
+                  releases it instead of deleting it, unless it is a guardrail, a
+                  grant or a copy. `Adopt` overwrites it. An object of another namespace
+                  or another instance of the operator is never taken over.
                 enum:
                 - Refuse
+                - IfEqual
                 - Adopt
                 type: string
               claims:
@@ -3003,7 +3006,7 @@ spec:
         app.kubernetes.io/name: nsclass
       annotations:
         # Restarts pods for settings that need it. Other changes take effect without a restart.
-        checksum/restart: b07bb9b47c419dd6858a8964b9668f2d963f7ab8b757ef03ba7e7b8a61d2c21a
+        checksum/restart: ef33ae99bf4a8d2c3e230ced29c31330641a978763b7a222e60574d463d324c7
     spec:
       serviceAccountName: nsclass-controller
       # Current reconciles can take 25 s.
@@ -3100,7 +3103,7 @@ spec:
         app.kubernetes.io/name: nsclass
       annotations:
         # Restarts pods for settings that need it. Other changes take effect without a restart.
-        checksum/restart: 09bf58b1d108ccd450e030c612677639dad5dc84ea098cc39e75ad87783028b9
+        checksum/restart: 87067b815e85b570b56aaa87e9545284fbef32eb9f9cb1f14c9ddd201957050c
     spec:
       serviceAccountName: nsclass-webhook
       # Time to accept requests for a while and then close connections.
@@ -3589,6 +3592,9 @@ spec:
   - expression: '[]'
     name: scopeLabels
   - expression: 'oldObject == null ? [] : oldObject.metadata.?annotations[?''nsclass.io/locked-keys''].orValue('''').split('','')'
+    name: keysOfClass
+  - expression: '''pod-security.kubernetes.io/enforce'' in variables.keysOfClass ?
+      variables.keysOfClass + [''pod-security.kubernetes.io/enforce-version''] : variables.keysOfClass'
     name: lockedKeys
   - expression: object.metadata.?labels.orValue({})
     name: labels
@@ -3641,8 +3647,8 @@ spec:
   - expression: (variables.changedLabels + variables.changedAnnotations).filter(k,
       k.startsWith('claims.nsclass.io/') || k in ['nsclass.io/budget', 'nsclass.io/home',
       'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys',
-      'nsclass.io/kept', 'nsclass.io/known-ttls', 'nsclass.io/usage'] || ((k == 'nsclass.io/suspend'
-      || k in variables.scopeLabels) && variables.isOfClaims))
+      'nsclass.io/kept', 'nsclass.io/known-ttls', 'nsclass.io/known-uid', 'nsclass.io/usage']
+      || ((k == 'nsclass.io/suspend' || k in variables.scopeLabels) && variables.isOfClaims))
     name: ofClaims
   - expression: variables.annotations[?'nsclass.io/budget'].orValue('').split(',',
       33).map(it, it.split('=', 3).map(part, part.trim()))
@@ -3785,6 +3791,62 @@ spec:
       == oldObject.metadata[?field]) && oldObject.metadata.?managedFields.orValue([]).all(entry,
       entry.?manager.orValue('') != 'nsclass-controller' || entry in object.metadata.?managedFields.orValue([]))
     name: changesOnlyStatus
+---
+# Source: nsclass/templates/cluster/policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
+  name: nsclass-protect-new
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+      - key: nsclass.io/name
+        operator: Exists
+      - key: nsclass.io/name
+        operator: NotIn
+        values:
+        - ""
+      - key: nsclass.io/protected
+        operator: DoesNotExist
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - default
+        - kube-system
+        - kube-public
+        - kube-node-lease
+        - nsclass-system
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - kube-system
+        - nsclass-system
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+  validations:
+  - expression: timestamp(dyn(object.metadata.creationTimestamp)) - timestamp(dyn(namespaceObject.metadata.creationTimestamp))
+      > duration('60s')
+    messageExpression: '''namespace "'' + namespaceObject.metadata.name + ''" is new,
+      and does not have the guardrails of its NamespaceClass "'' + namespaceObject.metadata.?labels[?''nsclass.io/name''].orValue('''')
+      + ''" yet. Try again in a few seconds; Deployments and '' + ''Jobs do that by
+      themselves. The wait ends when the namespace has the label nsclass.io/protected,
+      or is a minute old'''
+    reason: Forbidden
 ---
 # Source: nsclass/templates/controller/webhook-policy.yaml
 # RBAC cannot limit what a webhook configuration contains. Without this policy, the controller's token could register a webhook for Secrets.
@@ -3988,6 +4050,22 @@ spec:
       - clusterroles
       - clusterrolebindings
   policyName: nsclass-lock
+  validationActions:
+  - Deny
+---
+# Source: nsclass/templates/cluster/policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/version: 0.14.0
+    helm.sh/chart: nsclass-0.14.0
+  name: nsclass-protect-new
+spec:
+  policyName: nsclass-protect-new
   validationActions:
   - Deny
 ---

@@ -75,8 +75,13 @@ spec:
   - name: scopeLabels
     expression: "[]"
   # The keys that the class sets. A new namespace has none.
-  - name: lockedKeys
+  - name: keysOfClass
     expression: "oldObject == null ? [] : oldObject.metadata.?annotations[?'nsclass.io/locked-keys'].orValue('').split(',')"
+  # An old version would weaken the level of Pod Security.
+  - name: lockedKeys
+    expression: >-
+      'pod-security.kubernetes.io/enforce' in variables.keysOfClass ?
+      variables.keysOfClass + ['pod-security.kubernetes.io/enforce-version'] : variables.keysOfClass
   - name: labels
     expression: object.metadata.?labels.orValue({})
   - name: oldLabels
