@@ -195,7 +195,7 @@ impl ObjectRecord {
         if access == Withdraw && !matches!(self.lifecycle.retention, Retention::Fixed(_)) {
             self.lifecycle.retention = Retention::Fixed(OnDelete::Delete);
         } else if (access == Hurry || !self.is_withdrawn) && situation.spared.contains(&self.identity) {
-            if self.rank() == Rank::Grant && intent.has_class() {
+            if self.rank() == Rank::Grant && !situation.observed.loses_its_class() {
                 // Only the annotation of its item spares such a grant.
                 self.lifecycle.retention = Retention::Fixed(OnDelete::Orphan);
             } else {
