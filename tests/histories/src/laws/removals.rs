@@ -117,7 +117,11 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
     }
 }
 
-fn must_stay(Reconcile { model, name, after, .. }: &Reconcile<'_>, thing: Item, origin: Option<&Origin>) -> bool {
+fn must_stay(
+    Reconcile { model, name, after, applies, .. }: &Reconcile<'_>,
+    thing: Item,
+    origin: Option<&Origin>,
+) -> bool {
     let is_source =
         thing == Item::Login && model.classes.values().any(|it| it.items.contains(&thing) && it.source() == *name);
     let is_orphaned = origin.is_some_and(|origin| {
@@ -129,7 +133,9 @@ fn must_stay(Reconcile { model, name, after, .. }: &Reconcile<'_>, thing: Item, 
             (orphans || origin.orphaned) && origin.class != after.class()
         }
     });
-    thing == Item::Data || is_source || is_orphaned
+    // A class orphans a grant only if the namespace is left without a class (C51).
+    let is_grant_under_class = GRANTS.contains(&thing) && *applies;
+    thing == Item::Data || is_source || (is_orphaned && !is_grant_under_class)
 }
 
 fn note_origins(reconcile: &Reconcile<'_>, origins: &mut BTreeMap<Item, Origin>) {
