@@ -355,10 +355,11 @@ fn c03_a_recreated_class_with_fewer_items_uses_on_delete_of_the_previous_class()
         world.apply(&event);
         world.settle();
     }
-    assert_eq!(world.objects().len(), 3, "an object with onDelete: Orphan was deleted");
+    assert_eq!(world.objects().len(), 2, "only the grant goes, because the namespace has a class");
+    assert!(world.content_of(crate::one_namespace::GRANT).is_none());
     world.apply(&Event::Edit(0, [2].into(), 0));
     world.settle();
-    assert_eq!(world.objects().len(), 2, "an edit deletes");
+    assert_eq!(world.objects().len(), 1, "an edit deletes");
 }
 
 #[test]

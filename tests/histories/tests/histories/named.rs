@@ -282,9 +282,7 @@ fn c50_a_restored_role_binding_keeps_its_old_role_while_the_new_one_is_refused()
     let mut world = world(spec(&[Policy, Crew]));
     let restore = Event::Recreate { namespace: "n3", from_backup: true, with_binding: false };
     let refused = Spec { value: 1, mistake: Some((Crew, Mistake::Field)), ..spec(&[Crew]) };
-    play(&mut world, [Event::Write("one", spec(&[Level])), restore]);
-    assert!(world.view("n3").has_unmanaged(Crew));
-    play(&mut world, [Event::Write("one", refused)]);
+    play(&mut world, [Event::Write("one", refused), restore]);
     assert_eq!(world.view("n3").things[&Crew], "one-0-admin:a,b,ops");
     assert!(world.view("n3").mentions("AccessRemains", "ClusterRole admin"));
 }
@@ -515,16 +513,16 @@ fn c45_a_restored_object_elsewhere_is_not_deleted_with_the_earlier_namespace() {
 }
 
 #[test]
-fn c50_long_remedies_hide_no_remaining_access() {
+fn c50_c52_restored_grants_go_unless_their_item_fails_and_that_access_is_named() {
     let mut world = world(spec(&[Grant, Level, UserA, Crew]));
     let typo = Event::Write("one", Spec { mistake: Some((Crew, Mistake::Role)), ..spec(&[Crew]) });
     play(
         &mut world,
         [Event::Backup, typo, Event::Recreate { namespace: "n3", from_backup: true, with_binding: false }],
     );
-    for words in ["it may be restored data", "kubectl delete", "\"ops\""] {
-        assert!(world.view("n3").mentions("AccessRemains", words), "{words}");
-    }
+    let view = world.view("n3");
+    assert!(!view.things.contains_key(&Grant) && !view.things.contains_key(&UserA));
+    assert!(view.mentions("AccessRemains", "\"ops\""));
 }
 
 #[test]

@@ -281,8 +281,6 @@ fn c90_guarded_keys_make_more_rules_possible() {
         kind: RoleBinding
         metadata:
           name: "{{ .Namespace.Labels.example.com/squad }}-deploys"
-          annotations:
-            nsclass.io/on-delete: Orphan
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: ClusterRole

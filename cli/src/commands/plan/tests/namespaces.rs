@@ -130,9 +130,10 @@ fn c80_the_correction_of_an_object_that_was_never_created_is_shown() {
 
 #[test]
 fn c51_c86_a_role_binding_that_a_switch_leaves_behind_is_named_with_its_subjects() {
-    let outside = binding("outside", "admin", &json!([{ "kind": "Group", "name": "vendor" }]));
+    let mut outside = binding("outside", "admin", &json!([{ "kind": "Group", "name": "vendor" }]));
+    outside["metadata"]["annotations"] = json!({ "nsclass.io/on-delete": "Orphan" });
     let classes = [
-        class("team", &json!({ "onDelete": "Orphan", "resources": [outside] })),
+        class("team", &json!({ "resources": [outside] })),
         class("new", &json!({ "resources": [guardrail("ResourceQuota", "few", &json!({}))] })),
     ];
     let report = Cluster::settled(&classes, teams(1))
