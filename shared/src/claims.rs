@@ -37,7 +37,7 @@ use crate::{
 
 pub use amounts::{Amounts, amount, in_units, written as quantity};
 pub use life::{Life, home_of, is_kept};
-pub use member::{HomeState, is_home};
+pub use member::{home_state, is_home};
 pub use reason::ClaimReason;
 pub use usage::Usage;
 

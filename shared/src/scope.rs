@@ -37,3 +37,15 @@ pub use selector::Selector;
 pub(crate) use selector::SelectorError;
 pub use snapshot::Snapshot;
 pub use verdict::Verdict;
+
+/// Whether this instance passes the keys of a home on to its namespaces.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum HomeState {
+    /// It does, or the namespace has no home.
+    #[default]
+    Served,
+    /// The home is out of scope, or belongs to another instance.
+    Elsewhere,
+    /// No namespace has the name of the home, or only a newer one that is no home.
+    Gone,
+}

@@ -10,7 +10,7 @@ use kube::{
 };
 use nsclass_shared::{api::NamespaceClass, reconcile::namespace::Basis};
 
-use super::observe::{ObserveError, live_namespace};
+use super::{live::live_namespace, observe::ObserveError};
 use crate::state::{classes, context::Context};
 
 /// Reads the live basis of the namespace `name`. If a pass has `used` a cached basis, the classes of that basis are

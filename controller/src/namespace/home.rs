@@ -3,12 +3,12 @@
 
 use kube::ResourceExt;
 use nsclass_shared::{
-    claims::{HomeState, is_home},
+    claims::{home_state, is_home},
     names::HOME_LABEL,
-    scope::Verdict,
+    scope::{HomeState, Verdict},
 };
 
-use super::observe::live_namespace;
+use super::live::live_namespace;
 use crate::state::context::{Context, WatchedNamespace};
 
 /// Sends a request only if the caches do not show a home of this instance.
@@ -26,7 +26,7 @@ pub(super) async fn state(context: &Context, member: Option<&WatchedNamespace>) 
     let home = live_namespace(context, name).await?;
     let rule = context.scope.handle().load().rule().clone();
     let is_in_scope = home.as_ref().is_some_and(|home| rule.judge(name, home.labels()) == Verdict::InScope);
-    Ok(HomeState::of(member, home.as_ref(), is_in_scope && !has_other_instance(context, name)))
+    Ok(home_state(member, home.as_ref(), is_in_scope && !has_other_instance(context, name)))
 }
 
 /// Enqueues the claimed namespaces of a home that has changed, or whose binding has, unless it is served as before.

@@ -5,23 +5,19 @@
 //! [`Situation`], which adds the rendered objects and the **suspects**: the objects that may have drifted.
 
 use jiff::{RoundMode, Timestamp, TimestampRound, Unit};
-use k8s_openapi::api::core::v1::Namespace;
-use kube::{Api, ResourceExt};
+use kube::ResourceExt;
 use nsclass_shared::{
     reconcile::namespace::{Basis, Lookups, RuntimeFacts, Situation, Subject, Wanted, damage},
     scope::{Snapshot, Verdict},
 };
 use thiserror::Error;
 
-use super::{home, recover};
-use crate::{
-    api::requests,
-    state::{
-        bindings::Damaged,
-        context::{Context, WatchedNamespace},
-        drift::PossibleDrift,
-        ranges::Refusing,
-    },
+use super::{home, live::live_namespace, recover};
+use crate::state::{
+    bindings::Damaged,
+    context::{Context, WatchedNamespace},
+    drift::PossibleDrift,
+    ranges::Refusing,
 };
 
 /// Why the facts are incomplete. The reconcile is skipped then.
@@ -142,10 +138,4 @@ fn why_unlicensed(context: &Context, basis: &Basis) -> Option<String> {
 pub fn now() -> Timestamp {
     let now = Timestamp::now();
     now.round(TimestampRound::new().smallest(Unit::Second).mode(RoundMode::Trunc)).unwrap_or(now)
-}
-
-/// Reads the metadata of a namespace from the API server. Returns `None` if the namespace does not exist.
-pub(super) async fn live_namespace(context: &Context, name: &str) -> Result<Option<WatchedNamespace>, kube::Error> {
-    let api: Api<Namespace> = Api::all(context.client.clone());
-    requests::found(api.get_metadata(name).await, name)
 }

@@ -28,7 +28,7 @@ use crate::{
     catalog::{class_of, is_suspended},
     class::{keys::LAGGING_MARK, list},
     names::{CLAIMS_PREFIX, CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL},
-    scope::{Verdict, WatchedNamespace},
+    scope::{HomeState, Verdict, WatchedNamespace},
 };
 
 /// Whether an admin lets this namespace claim others.
@@ -36,27 +36,14 @@ pub fn is_home(namespace: &WatchedNamespace) -> bool {
     namespace.labels().keys().any(|key| key.starts_with(CLAIMS_PREFIX)) && home_of(&namespace.name_any()).is_none()
 }
 
-/// Whether this instance passes the keys of a home on to its namespaces.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum HomeState {
-    /// It does, or the namespace has no home.
-    #[default]
-    Served,
-    /// The home is out of scope, or belongs to another instance.
-    Elsewhere,
-    /// No namespace has the name of the home, or only a newer one that is no home.
-    Gone,
-}
-
-impl HomeState {
-    /// `home` is what a live read has found under that name, and `is_ours` says whether this instance manages it.
-    pub fn of(member: &WatchedNamespace, home: Option<&WatchedNamespace>, is_ours: bool) -> Self {
-        match home {
-            Some(home) if !is_home(home) && home.creation_timestamp() > member.creation_timestamp() => Self::Gone,
-            Some(_) if is_ours => Self::Served,
-            Some(_) => Self::Elsewhere,
-            None => Self::Gone,
-        }
+/// The state of the home of `member`. `home` is what a live read has found under that name, and `is_ours` says whether this
+/// instance manages it.
+pub fn home_state(member: &WatchedNamespace, home: Option<&WatchedNamespace>, is_ours: bool) -> HomeState {
+    match home {
+        Some(home) if !is_home(home) && home.creation_timestamp() > member.creation_timestamp() => HomeState::Gone,
+        Some(_) if is_ours => HomeState::Served,
+        Some(_) => HomeState::Elsewhere,
+        None => HomeState::Gone,
     }
 }
 

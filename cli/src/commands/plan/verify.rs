@@ -7,5 +7,6 @@ pub(super) mod dry_runs;
 pub(super) mod files;
 mod new_rights;
 mod rights;
+mod takeover;
 mod unknown;
 mod writes;

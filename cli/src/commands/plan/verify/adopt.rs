@@ -8,36 +8,24 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
-use kube::{
-    Api, ResourceExt,
-    api::{ApiResource, DynamicObject, PatchParams},
-};
+use kube::ResourceExt;
 use nsclass_shared::{
     api::Drift,
-    api_error::Action,
-    reconcile::namespace::{
-        ClassState, Desired, ObjectRef, Observed, Outcome, Write, adoption,
-        fields::{changed_by, merge_patch},
-    },
+    reconcile::namespace::{ClassState, Desired, ObjectRef, Observed, Outcome},
     scope::WatchedNamespace,
 };
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{dry_runs::Server, writes::outcome};
+use super::{dry_runs::Server, takeover::preview_adoption};
 use crate::{
     applier::Handover,
     cluster::{CHECKED_AT_ONCE, with_managers},
-    commands::plan::{
-        change::{Cluster, Edit},
-        compare::namespace::diff,
-    },
-    guardrails::object::{Topic, reduced},
+    commands::plan::change::{Cluster, Edit},
     output::progress,
     pages::ignore_not_found,
     preview::{
         classes::{Classes, Environment, class_of},
-        existing::{Existing, ExistingObjects},
-        live::live,
+        existing::ExistingObjects,
     },
 };
 
@@ -142,49 +130,4 @@ impl Server {
 
 fn reference_to(desired: &Desired) -> ObjectRef {
     ObjectRef { identity: desired.identity.clone(), version: desired.version.clone() }
-}
-
-/// Finds out what adoption would change in a stored object, or why the API server would refuse the change. If `exact`, it
-/// removes the fields that the manifest lacks.
-pub(super) async fn preview_adoption(
-    (api, resource): (&Api<DynamicObject>, &ApiResource),
-    object: &ObjectRef,
-    manifest: &Value,
-    exact: bool,
-    stored: &DynamicObject,
-) -> Existing {
-    let identity = &object.identity;
-    let whole = json!(stored);
-    let before = adoption::before(&whole);
-    let mut existing = Existing {
-        live: live(&stored.metadata),
-        manifest: Topic::of(identity).map(|_| reduced(identity, &before)),
-        ..Existing::default()
-    };
-    if adoption::is_evidently_equal(&whole, manifest) {
-        return existing;
-    }
-
-    // The difference may consist only of defaults. The API server knows them, so send the operator's write as a dry run.
-    let (params, patch) = Write::correction(identity, &adoption::after(&whole, manifest), &whole, exact);
-    match api.patch(&identity.name, &PatchParams { dry_run: true, ..params }, &patch).await {
-        Ok(result) => {
-            let after = adoption::after(&whole, &json!(result));
-            if let Some(changes) = merge_patch(&before, &after) {
-                existing.fields = count_fields(&changes);
-                existing.changed = Some(changed_by(&changes));
-                existing.diff = diff(before, after).into();
-            }
-        }
-        Err(error) => existing.refused = Some(outcome(&error, Action::Update, object, resource)),
-    }
-    existing
-}
-
-/// The number of fields that a merge patch changes. A list counts as one field.
-fn count_fields(patch: &Value) -> usize {
-    match patch {
-        Value::Object(fields) if !fields.is_empty() => fields.values().map(count_fields).sum(),
-        _ => 1,
-    }
 }

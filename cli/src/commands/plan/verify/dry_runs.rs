@@ -31,8 +31,8 @@ use nsclass_shared::{
 use serde_json::{Value, json};
 
 use super::{
-    adopt::preview_adoption,
     rights::Controller,
+    takeover::preview_adoption,
     writes::{self, outcome, refused},
 };
 use crate::{

@@ -4,9 +4,9 @@ use serde_json::Value;
 
 use crate::{
     api::{LONGEST_MESSAGE, LostElement},
-    claims::HomeState,
     identity::ObjectIdentity,
     reconcile::namespace::{Refusal, live::role_binding::role_of},
+    scope::HomeState,
     text::{excerpt, few, shell_word},
 };
 

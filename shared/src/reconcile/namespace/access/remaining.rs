@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 
 use super::condition::{Excess, Holders, Remaining};
 use crate::{
-    claims::HomeState,
     class::{
         rank::Rank,
         render::{Fallback, gives_access},
@@ -20,6 +19,7 @@ use crate::{
         Desired, Failure, Fate, Intent, Refusal, Situation, Waiting,
         record::{Records, object::ObjectRecord},
     },
+    scope::HomeState,
 };
 
 /// The state at the end of a pass.

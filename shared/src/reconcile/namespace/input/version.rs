@@ -9,7 +9,6 @@ use kube::{ResourceExt, core::DynamicObject};
 use crate::{
     api::{BindingStatus, ClassStatus, NamespaceClassBinding, OnDelete, Revision},
     catalog::{Catalog, ClassFacts, ParsedClass, has_finalizer},
-    claims::HomeState,
     class::{
         CompiledClass, CompiledItem, Leaf,
         copy::Sources,
@@ -23,7 +22,7 @@ use crate::{
     kinds::{Kinds, Scope},
     reconcile::namespace::{ClassState, Desired, ObjectRef, Rendering, Waiting, as_last_applied, marked, marks::Owner},
     rollout::RolloutState,
-    scope::WatchedNamespace,
+    scope::{HomeState, WatchedNamespace},
     text::first_few,
 };
 

@@ -32,7 +32,6 @@ use super::{
 use crate::{
     api::{NamespaceClassBinding, Revision},
     catalog::{Catalog, Successor, class_of, is_deselected, is_suspended, successor},
-    claims::HomeState,
     class::{CompiledClass, inputs::BadValue, rank::Rank, template::Variable},
     config::Settings,
     identity::ObjectIdentity,
@@ -41,7 +40,7 @@ use crate::{
         ClassState, Coverage, Desired, Exceptions, NamespaceFacts, NamespaceState, ObjectRef, Observed, Rendering,
         Search, Situation, Suspect, Suspended, Waiting, allows_removals,
     },
-    scope::{Verdict, WatchedNamespace},
+    scope::{HomeState, Verdict, WatchedNamespace},
     text::first_few,
 };
 

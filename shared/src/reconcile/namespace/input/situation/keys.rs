@@ -10,7 +10,6 @@ use kube::{ResourceExt, core::DynamicObject};
 use super::managed::Managed;
 use crate::{
     api::InventoryEntry,
-    claims::HomeState,
     class::{
         inputs::BadValue,
         keys::{ClassKeys, KeyCatalog, Slip, lagging_keys},
@@ -20,6 +19,7 @@ use crate::{
     },
     identity::ObjectIdentity,
     names::{GUARDED_PREFIX, HOME_LABEL, POD_SECURITY_LABEL},
+    scope::HomeState,
 };
 
 #[derive(Clone, Debug, Default)]
