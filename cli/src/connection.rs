@@ -62,6 +62,12 @@ pub(crate) fn same_cluster() -> Vec<String> {
     file.chain(flags().context.iter().map(|name| format!("--context={name}"))).collect()
 }
 
+/// The same, and always with the context, because the current one can change before a command is run.
+pub(crate) fn this_cluster() -> Vec<String> {
+    let current = found().map(|found| &found.context).filter(|name| !name.is_empty() && flags().context.is_none());
+    same_cluster().into_iter().chain(current.map(|name| format!("--context={name}"))).collect()
+}
+
 /// The cluster, if a command has looked for it.
 pub(crate) fn found() -> Option<&'static FoundCluster> {
     FOUND.get()

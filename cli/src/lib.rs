@@ -50,6 +50,7 @@ mod preview;
 mod readiness;
 mod rendering;
 mod revisions;
+mod secrets;
 mod words;
 
 use std::{io::Write, process::ExitCode};

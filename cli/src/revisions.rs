@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Api, Client, ResourceExt, api::ListParams};
 use nsclass_shared::{
+    api::Revision,
     names::{FIRST_NUMBER_ANNOTATION, REVISION_LABEL},
     rollout::latest::BecameLatest,
 };
@@ -19,6 +20,11 @@ pub(crate) async fn revisions(client: &Client, home: &str, class: &str) -> Resul
     let mut all = api.list(&of_class).await.context("the revisions cannot be listed")?.items;
     all.sort_by_key(|revision| revision.revision);
     Ok(all)
+}
+
+/// The hash of a revision, which is the end of the object's name.
+pub(crate) fn hash(stored: &ControllerRevision) -> Option<Revision> {
+    stored.metadata.name.as_ref()?.rsplit('-').next()?.parse().ok()
 }
 
 /// The number that a revision had when it was first stored.

@@ -1,5 +1,6 @@
 //! `nsclass dashboard` in a real browser (class.md C100 to C105).
 
+mod evidence;
 mod pictures;
 mod stage;
 
@@ -132,7 +133,7 @@ async fn c101_pages_show_what_is_wrong_and_what_to_do() -> Result<()> {
     browser.open(&stage.dashboard.address("/classes/team-standard")).await?;
     browser.shows("the class", &["includes baseline", "NotOwned", "Rename the item", "nsclass explain ledger"]).await?;
     browser.open(&stage.dashboard.address("/classes/batch/revisions")).await?;
-    browser.shows("the revisions", &["Revision 2", "3 namespaces", "-        pods: \"20\""]).await?;
+    browser.shows("the revisions", &["number 2", "3 namespaces", "-        pods: \"20\""]).await?;
     browser.open(&stage.dashboard.address("/namespaces/payments")).await?;
     browser.shows("the namespace", &["baseline", "ResourceQuota", "\"kubectl-edit\" also sets .data.note"]).await?;
     browser.open(&stage.dashboard.address("/namespaces/old-shop")).await?;
@@ -240,6 +241,6 @@ async fn c147_the_overview_leads_to_the_audit_which_has_the_gaps_first() -> Resu
         "return [...document.querySelectorAll('tbody tr')].map(row => row.querySelectorAll('[aria-label=gap]').length)";
     let gaps: Vec<u8> = serde_json::from_value(browser.run(gaps).await?)?;
     ensure!(gaps[0] > 0 && gaps.iter().rev().is_sorted(), "{gaps:?}");
-    ensure!(browser.run("return source").await?.is_null(), "the page waits for changes");
+    ensure!(!browser.text().await?.contains("Live"), "the page claims to follow the cluster");
     Ok(())
 }

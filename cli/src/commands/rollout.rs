@@ -177,7 +177,7 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
                     Some(RevisionName::Hash(hash)) => Some(hash),
                     Some(number) => {
                         let stored = revisions(&client, &class.operator_namespace, &class.name).await?;
-                        revision::hash(find(&stored, class, number)?)
+                        crate::revisions::hash(find(&stored, class, number)?)
                     }
                     None => None,
                 };
@@ -243,7 +243,7 @@ async fn history(client: &Client, class: &Class, named: Option<RevisionName>, ou
 
         let applied_revisions = bindings.iter().filter_map(|binding| binding.status.as_ref()?.revision);
         let count = applied_revisions.filter(|applied| applied.object_name(&class.name) == revision.name_any()).count();
-        let hash = revision::hash(&revision).map(|hash| hash.to_string()).unwrap_or_default();
+        let hash = crate::revisions::hash(&revision).map(|hash| hash.to_string()).unwrap_or_default();
         let number = revision.revision;
         let finished = if is_finished { "yes" } else { "no" };
         let mark = if is_undo_target { "   restores this" } else { "" };

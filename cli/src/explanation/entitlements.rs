@@ -104,11 +104,13 @@ impl<T: Row> Table<T> {
         is_wanted: fn(&ObjectIdentity) -> bool,
         rows: fn(&Value) -> Vec<T>,
     ) -> Self {
+        let is_among = |objects: &[InspectedObject], found: &InspectedObject| {
+            objects.iter().any(|other| other.object.identity == found.object.identity)
+        };
         let objects = || {
-            of_class
-                .iter()
-                .map(|object| (object, object.has_marks()))
-                .chain(others.iter().map(|object| (object, false)))
+            let not_listed = of_class.iter().filter(|object| !is_among(others, object));
+            let listed = others.iter().map(|object| (object, object.has_marks() && is_among(of_class, object)));
+            not_listed.map(|object| (object, object.has_marks())).chain(listed)
         };
         let kinds = unlisted.iter().filter(|kind| is_wanted(&ObjectIdentity::new(kind, None, "")));
         let may_exist = |object: &ObjectIdentity| {

@@ -6,7 +6,10 @@ use std::{
 };
 
 use anyhow::{Result, bail};
-use k8s_openapi::api::core::v1::{Event, Namespace};
+use k8s_openapi::api::{
+    core::v1::{Event, Namespace, ResourceQuota},
+    rbac::v1::RoleBinding,
+};
 use kube::{
     Api,
     api::{ApiResource, DynamicObject, ListParams},
@@ -36,7 +39,7 @@ pub(crate) struct Seen {
     pub(crate) binding: Option<Arc<NamespaceClassBinding>>,
     pub(super) home: Option<Home>,
     pub(crate) objects: Vec<InspectedObject>,
-    /// The exceptions, and the other role bindings of the namespace.
+    /// The exceptions, and the other role bindings and quotas of the namespace.
     pub(super) unmanaged: Vec<InspectedObject>,
     /// The kinds in which the user cannot look for objects.
     pub(super) unlisted: Vec<GroupKind>,
@@ -157,7 +160,8 @@ async fn read_classes(
     classes_by_name(reader, &names, lacking_rights).await
 }
 
-/// The role bindings and the exceptions of the namespace that are not among the `managed` objects, each only once.
+/// The role bindings, quotas and exceptions of the namespace, each only once. One of the `managed` objects is among them
+/// only if the user may list it and not get it.
 async fn read_unmanaged(
     reader: &Reader,
     name: &str,
@@ -169,11 +173,15 @@ async fn read_unmanaged(
         Some(namespace) => objects::excepted(reader, namespace).await?,
         None => Vec::new(),
     };
-    let answer = objects::role_bindings(reader, name).await;
+    let answer = objects::all_of::<RoleBinding>(reader, name).await;
     let role_bindings = allowed(answer, lacking_rights, &format!("list rolebindings in {name}"))?;
+    let answer = objects::all_of::<ResourceQuota>(reader, name).await;
+    let quotas = allowed(answer, lacking_rights, &format!("list resourcequotas in {name}"))?;
 
-    let mut identities: BTreeSet<_> = managed.iter().map(|found| found.object.identity.clone()).collect();
-    let mut unmanaged: Vec<InspectedObject> = role_bindings.into_iter().flatten().chain(excepted).collect();
+    let known = managed.iter().filter(|found| !found.is_unreadable());
+    let mut identities: BTreeSet<_> = known.map(|found| found.object.identity.clone()).collect();
+    let mut unmanaged: Vec<InspectedObject> =
+        role_bindings.into_iter().chain(quotas).flatten().chain(excepted).collect();
     unmanaged.retain(|found| identities.insert(found.object.identity.clone()));
     Ok(unmanaged)
 }

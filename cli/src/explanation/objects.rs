@@ -2,7 +2,7 @@
 //!
 //! The **inventory** in the namespace's binding lists the objects that the operator manages, and [`recorded`] reads
 //! them. If the user may not read the binding, [`labelled`] finds the objects by their **marks**: the labels that the
-//! operator sets on them. [`excepted`] and [`role_bindings`] add unmanaged objects that affect access and quotas.
+//! operator sets on them. [`excepted`] and [`all_of`] add unmanaged objects that affect access and quotas.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -11,9 +11,8 @@ use std::{
 
 use anyhow::Result;
 use futures::{StreamExt, stream};
-use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::{
-    Api, ResourceExt,
+    Api, Resource, ResourceExt,
     api::{ApiResource, DynamicObject, ListParams},
     discovery::{Discovery, Scope, verbs},
 };
@@ -125,18 +124,21 @@ pub(super) async fn excepted(reader: &Reader, namespace: &WatchedNamespace) -> R
     Ok(objects)
 }
 
-/// Lists all role bindings of a namespace, whether a class manages them or not.
-pub(super) async fn role_bindings(reader: &Reader, namespace: &str) -> kube::Result<Vec<InspectedObject>> {
-    let kind = GroupKind { group: RBAC_GROUP.to_owned(), kind: "RoleBinding".to_owned() };
-    let resource = ApiResource::erase::<RoleBinding>(&());
+/// Lists all objects of a kind in a namespace, whether a class manages them or not.
+pub(super) async fn all_of<K: Resource<DynamicType = ()>>(
+    reader: &Reader,
+    namespace: &str,
+) -> kube::Result<Vec<InspectedObject>> {
+    let resource = ApiResource::erase::<K>(&());
+    let kind = GroupKind { group: resource.group.clone(), kind: resource.kind.clone() };
     let api = Api::<DynamicObject>::namespaced_with(reader.client.clone(), namespace, &resource);
-    let bindings = pages::served(async |page| api.list(&page).await).await?;
+    let objects = pages::served(async |page| api.list(&page).await).await?;
 
-    let inspect = |binding: &DynamicObject| {
-        let identity = ObjectIdentity::new(&kind, Some(namespace), &binding.name_any());
-        InspectedObject::listed(identity, &resource, with_content(binding))
+    let inspect = |object: &DynamicObject| {
+        let identity = ObjectIdentity::new(&kind, Some(namespace), &object.name_any());
+        InspectedObject::listed(identity, &resource, with_content(object))
     };
-    Ok(bindings.iter().map(inspect).collect())
+    Ok(objects.iter().map(inspect).collect())
 }
 
 /// Reads one object. If the object is absent or unreadable, the result says so. Only a failed discovery is an error.

@@ -7,7 +7,7 @@ use k8s_openapi::{api::core::v1::Event, apimachinery::pkg::apis::meta::v1::Condi
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{BindingStatus, Exception, InventoryEntry, Revision, conditions, get_condition},
-    class::{inputs::InputValue, skipped::Skipped},
+    class::{CompiledClass, CompiledItem, inputs::InputValue, skipped::Skipped},
     identity::ObjectIdentity,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
     reason::Reason,
@@ -36,6 +36,7 @@ use crate::{
         reader::Reader,
         simulation::Simulation,
     },
+    secrets,
 };
 
 /// Why a namespace has its objects, and what is wrong with them.
@@ -53,6 +54,8 @@ pub(crate) struct Explanation {
     /// When all objects are removed.
     pub(crate) removal: Option<Timestamp>,
     pub(crate) inputs: Vec<InputValue>,
+    /// The templates in the data of the Secrets of its class.
+    secret_templates: String,
     /// As `nsclass audit` shows them. `None` if the user cannot see the namespace.
     pub(crate) guardrails: Option<Verdicts>,
     pub(crate) access: Table<Grant>,
@@ -125,6 +128,11 @@ impl Explanation {
 
     fn reasons(&self) -> impl Iterator<Item = &str> {
         self.failures.iter().map(|failure| failure.reason.as_str()).chain(self.ready.iter().map(|ready| &*ready.reason))
+    }
+
+    /// Whether the data of a Secret reads this input.
+    pub(crate) fn fills_secret(&self, input: &InputValue) -> bool {
+        secrets::reads(&self.secret_templates, &format!(".Inputs.{}", input.name))
     }
 
     /// Whether it requests a class, or still has objects of one.
@@ -201,6 +209,7 @@ impl Seen {
         let home = self.home.map(|home| classes.with_revisions(&home));
 
         Explanation {
+            secret_templates: version.as_ref().map(secret_templates).unwrap_or_default(),
             name: self.name,
             class: namespace.map(choice),
             class_name: requested_class.map(str::to_owned),
@@ -339,6 +348,14 @@ fn inputs(version: &Version, namespace: &WatchedNamespace, classes: &Classes<'_>
         input.bad = left_out.iter().find(|bad| bad.name == input.name).cloned();
     }
     inputs
+}
+
+fn secret_templates(version: &Version) -> String {
+    let items = version.class().into_iter().flat_map(CompiledClass::items);
+    let leaves = items.filter(|item| item.gvk().kind == "Secret").flat_map(CompiledItem::leaves);
+    let of_data =
+        leaves.filter(|leaf| secrets::DATA_FIELDS.iter().any(|field| leaf.path.to_string().starts_with(field)));
+    of_data.map(|leaf| leaf.template.to_string()).collect::<Vec<_>>().join(" ")
 }
 
 /// The class of a namespace, and who chose it.

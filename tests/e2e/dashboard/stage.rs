@@ -45,7 +45,7 @@ pub(super) struct Stage {
 
 /// A running `nsclass dashboard`.
 pub(super) struct Dashboard {
-    _program: Program,
+    pub(super) program: Program,
     pub(super) listens: SocketAddr,
     /// What all paths begin with.
     pub(super) root: String,
@@ -64,7 +64,7 @@ impl Dashboard {
         });
         let address = address.await?;
         let (listens, root) = address.trim_end_matches('/').split_once('/').context("no token")?;
-        Ok(Self { _program: program, listens: listens.parse()?, root: format!("/{root}") })
+        Ok(Self { program, listens: listens.parse()?, root: format!("/{root}") })
     }
 
     pub(super) fn address(&self, path: &str) -> String {

@@ -1,40 +1,61 @@
 //! What to do about a condition: the remedy of `docs/reference/conditions.md`, and a command that helps.
 
-use nsclass_shared::reason::{Reason, Remark};
+use nsclass_shared::{
+    api::ClassStatus,
+    class::{
+        inputs::{InputSource, InputValue},
+        schema::nearest,
+    },
+    names::{CLASS_LABEL, GUARDED_PREFIX},
+    reason::{Reason, Remark},
+    rollout::promote_command,
+};
 
-use super::cluster::{NO_BINDING, State};
+use super::cluster::{Cluster, NO_BINDING, State};
 use crate::escape::shell;
 
 /// What a reason means, and what to do.
 pub(super) struct Advice {
     pub(super) meaning: &'static str,
     pub(super) remedy: &'static str,
-    pub(super) command: Option<String>,
+    pub(super) commands: Vec<String>,
 }
 
-/// For the reason and the message of a binding's condition `Ready`.
-pub(super) fn of_namespace(reason: &str, message: &str, class: &str, namespace: &str) -> Option<Advice> {
+/// For the reason and the message of the condition `Ready` of these namespaces. There is at least one.
+pub(super) fn of_namespaces(
+    cluster: &Cluster,
+    reason: &str,
+    message: &str,
+    class: &str,
+    namespaces: &[&str],
+) -> Option<Advice> {
+    let namespace = namespaces[0];
     if reason == NO_BINDING {
         return Some(Advice {
             meaning: "The namespace has a class label and no binding, so it has not got its objects.",
             remedy: "if that lasts, check that a controller leads, and that the namespace is in its scope",
-            command: Some(format!("nsclass explain {}", shell(namespace))),
+            commands: vec![format!("nsclass explain {}", shell(namespace))],
         });
     }
 
     let reason = Reason::named(reason)?;
+    let label = |class: &str| set_key("label", namespaces, &format!("{CLASS_LABEL}={class}"));
+    // A class that has given objects was deleted, not mistyped.
+    let is_mistyped =
+        || namespaces.iter().all(|name| cluster.namespace(name).is_none_or(|it| !it.has_objects_of_class));
+    let meant = || nearest(class, cluster.classes.by_name.keys().map(String::as_str)).filter(|_| is_mistyped());
+    let back_to_class = label(class);
     let class = shell(class);
     let namespace = shell(namespace);
     let command = match reason {
         Reason::BindingRecorded | Reason::Applying | Reason::NamespaceTerminating => None,
-        Reason::ClassNotFound => Some("kubectl get namespaceclasses".to_owned()),
-        Reason::ClassInvalid => Some(format!("kubectl describe namespaceclass {class}")),
-        Reason::DuplicateResource | Reason::GVKDenied | Reason::InvalidManifest | Reason::InventoryTooLarge => {
-            Some(format!("kubectl edit namespaceclass {class}"))
-        }
-        Reason::OptingOut => Some(format!(
-            "kubectl label namespace {namespace} nsclass.io/name={class} --overwrite --field-manager=nsclass"
-        )),
+        Reason::ClassNotFound => Some(meant().map_or_else(|| "kubectl get namespaceclasses".to_owned(), label)),
+        Reason::ClassInvalid
+        | Reason::DuplicateResource
+        | Reason::GVKDenied
+        | Reason::InvalidManifest
+        | Reason::InventoryTooLarge => Some(format!("kubectl edit namespaceclass {class}")),
+        Reason::OptingOut => Some(back_to_class),
         Reason::KindNotFound => Some("kubectl get customresourcedefinitions".to_owned()),
         Reason::KindUnreachable => Some("kubectl get apiservices".to_owned()),
         Reason::Forbidden => Some("nsclass rbac-check".to_owned()),
@@ -57,21 +78,44 @@ pub(super) fn of_namespace(reason: &str, message: &str, class: &str, namespace: 
         | Reason::Suspended => Some(format!("nsclass explain {namespace}")),
     };
 
-    Some(Advice { meaning: reason.meaning(), remedy: reason.remedy_in(message), command })
+    Some(Advice { meaning: reason.meaning(), remedy: reason.remedy_in(message), commands: Vec::from_iter(command) })
+}
+
+/// The command that gives a namespace another value for an input.
+pub(super) fn of_input(namespace: &str, input: &InputValue) -> String {
+    let verb = if input.source == InputSource::Label { "label" } else { "annotate" };
+    set_key(verb, &[namespace], &format!("{GUARDED_PREFIX}{}=VALUE", input.name))
+}
+
+fn set_key(verb: &str, namespaces: &[&str], key: &str) -> String {
+    let names: Vec<_> = namespaces.iter().map(|name| shell(name)).collect();
+    format!("kubectl {verb} namespace {} {} --overwrite --field-manager=nsclass", names.join(" "), shell(key))
+}
+
+/// The commands that the message of a halt names. They are built here, because the message can quote tenants.
+pub(super) fn of_halt(class: &str, status: &ClassStatus) -> Vec<String> {
+    let message = status.halt().unwrap_or_default();
+    let class = shell(class);
+    let promote = status.revision.map(|revision| promote_command(&class, revision));
+    let promote = promote.map(|promote| if message.ends_with(" --full") { promote + " --full" } else { promote });
+    let others = ["undo", "resume"].map(|verb| format!("nsclass rollout {verb} {class}"));
+    others.into_iter().chain(promote).filter(|command| message.contains(command)).collect()
 }
 
 /// For the reason of a class's condition, if it needs attention. With [`State::Waiting`], it can be intended.
-pub(super) fn of_class(reason: &str, class: &str) -> Option<(State, Advice)> {
+pub(super) fn of_class(reason: &str, class: &str, status: &ClassStatus) -> Option<(State, Advice)> {
     let remark = *Remark::ALL.iter().find(|remark| remark.as_str() == reason)?;
-    let class = shell(class);
+    let name = shell(class);
 
-    let (state, command) = match remark {
-        Remark::Invalid => (State::Failing, Some(format!("kubectl edit namespaceclass {class}"))),
-        // The message of a halt or pause has its command.
-        Remark::RolloutHalted | Remark::SelectionRefused => (State::Failing, None),
-        Remark::RemovalsPaced => (State::Waiting, Some(format!("nsclass allow-removals {class} --for 1h"))),
-        Remark::Suspended => (State::Waiting, Some(format!("nsclass resume {class}"))),
-        Remark::RolloutPaused | Remark::SelectorsOverlap | Remark::KeptByAnother => (State::Waiting, None),
+    let (state, commands) = match remark {
+        Remark::Invalid => (State::Failing, vec![format!("kubectl edit namespaceclass {name}")]),
+        Remark::RolloutHalted => (State::Failing, of_halt(class, status)),
+        Remark::SelectionRefused => (State::Failing, vec!["nsclass check".to_owned()]),
+        Remark::RemovalsPaced => (State::Waiting, vec![format!("nsclass allow-removals {name} --for 1h")]),
+        Remark::Suspended => (State::Waiting, vec![format!("nsclass resume {name}")]),
+        Remark::RolloutPaused => (State::Waiting, vec![format!("nsclass rollout resume {name}")]),
+        Remark::SelectorsOverlap => (State::Waiting, vec![format!("kubectl edit namespaceclass {name}")]),
+        Remark::KeptByAnother => (State::Waiting, Vec::new()),
         // These need no action, or repeat the state of the namespaces or another condition.
         Remark::Valid
         | Remark::NotAccepted
@@ -90,5 +134,5 @@ pub(super) fn of_class(reason: &str, class: &str) -> Option<(State, Advice)> {
         | Remark::OutOfScope => return None,
     };
 
-    Some((state, Advice { meaning: remark.meaning(), remedy: remark.remedy(), command }))
+    Some((state, Advice { meaning: remark.meaning(), remedy: remark.remedy(), commands }))
 }

@@ -79,8 +79,26 @@ pub(super) struct Namespace {
     /// The message of its condition `MistypedKeys`.
     pub(super) slips: Option<String>,
     pub(super) removal: Option<Timestamp>,
+    /// Whether that class has given it objects.
+    pub(super) has_objects_of_class: bool,
     /// The value of `Cluster::changes` when its binding last changed.
     change: u64,
+}
+
+/// Whether a namespace has the latest edit of its class.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Edit {
+    Arrived,
+    Pending,
+}
+
+impl Edit {
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Self::Arrived => "with-the-edit",
+            Self::Pending => "without-the-edit",
+        }
+    }
 }
 
 fn describe(item: &Value) -> [String; 3] {
@@ -182,8 +200,13 @@ impl Cluster {
         self.namespaces().filter(move |namespace| namespace.class == class)
     }
 
-    /// How many namespaces have another class that includes this class, directly or through further classes.
-    pub(super) fn count_through_includes(&self, name: &str) -> usize {
+    /// The namespaces that have neither a class nor a binding.
+    pub(super) fn without_class(&self) -> impl Iterator<Item = &String> {
+        self.labelled.by_name.keys().filter(|name| self.namespace(name).is_none())
+    }
+
+    /// The classes that include this class, directly or through further classes.
+    pub(super) fn including<'c>(&'c self, name: &'c str) -> BTreeSet<&'c str> {
         let mut including = BTreeSet::new();
         let mut to_visit = vec![name];
         while let Some(included) = to_visit.pop() {
@@ -198,7 +221,12 @@ impl Cluster {
                 }
             }
         }
+        including
+    }
 
+    /// How many namespaces have one of the classes that include this class.
+    pub(super) fn count_through_includes(&self, name: &str) -> usize {
+        let including = self.including(name);
         if including.is_empty() {
             return 0;
         }
@@ -271,6 +299,7 @@ impl Namespace {
             message: String::new(),
             slips: None,
             removal: None,
+            has_objects_of_class: false,
             change: 0,
         }
     }
@@ -301,7 +330,16 @@ impl Namespace {
                 let reason = Reason::InventoryCorrupted.to_string();
                 let summary = NamespaceSummary { namespace: name, reason, ..NamespaceSummary::default() };
                 let message = format!("its NamespaceClassBinding cannot be read: {error}");
-                return Self { summary, state: State::Failing, class, message, slips: None, removal: None, change };
+                return Self {
+                    summary,
+                    state: State::Failing,
+                    class,
+                    message,
+                    slips: None,
+                    removal: None,
+                    has_objects_of_class: true,
+                    change,
+                };
             }
         };
 
@@ -316,6 +354,7 @@ impl Namespace {
                 .map(|ready| ready.message.clone())
                 .unwrap_or_default(),
             slips: get_condition(&status.conditions, conditions::MISTYPED_KEYS).map(|slips| slips.message.clone()),
+            has_objects_of_class: !status.inventory.is_empty() && status.requested_class == binding.spec.class_name,
             class: if is_leaving { binding.spec.class_name } else { status.requested_class },
             removal,
             summary,

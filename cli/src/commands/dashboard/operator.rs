@@ -17,6 +17,7 @@ use nsclass_shared::{
 
 use crate::preview::reader::{Operator, Reader};
 
+pub(super) const UNDO_RELEASE: &str = "nsclass release --undo";
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The state of one process, with a sentence about it.
@@ -84,7 +85,7 @@ impl Probe {
     /// A dead process still holds its Lease, but does not renew it.
     fn leader(&mut self, lease: &Lease, now: Timestamp) -> Health {
         if lease.annotations().contains_key(RELEASED_ANNOTATION) {
-            return Health::Down("no controller leads until you run nsclass release --undo".to_owned());
+            return Health::Down(format!("no controller leads until you run {UNDO_RELEASE}"));
         }
         if let Some(refused) = RefusedWatch::of(lease) {
             return Health::Down(format!("no controller works: {refused}"));

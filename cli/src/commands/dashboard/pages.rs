@@ -13,15 +13,18 @@ mod parts;
 use jiff::Timestamp;
 use maud::{DOCTYPE, Markup, html};
 
-use super::cluster::Cluster;
+use super::{
+    cluster::{Cluster, State},
+    operator::Health,
+};
 pub(super) use audit::audit;
 pub(super) use class::class;
-pub(super) use history::history;
+pub(super) use history::{Revisions, history};
 pub(super) use homes::homes;
 pub(super) use namespace::namespace;
 pub(super) use namespaces::{Filter, namespaces};
 pub(super) use overview::overview;
-use parts::{callout, number};
+use parts::{callout, icon, number};
 
 /// Keys and what they do.
 const KEYS: [(&str, &str); 6] = [
@@ -100,12 +103,32 @@ impl View<'_> {
         format!("{}/namespaces?{}", self.root, query(fields))
     }
 
+    /// The word for a state, which also chooses its shape and colour. As in the audit, nothing is ready unless a controller
+    /// is known to lead.
+    fn word(&self, state: State) -> &'static str {
+        match (state, &self.cluster.processes.controller) {
+            (State::Ready, Health::Down(_)) => "stale",
+            (State::Ready, Health::Unknown(_)) => "unknown",
+            _ => state.word(),
+        }
+    }
+
+    /// Why the states cannot be trusted, if they cannot.
+    fn doubt(&self) -> Option<&'static str> {
+        match self.cluster.processes.controller {
+            Health::Up(_) => None,
+            Health::Down(_) => Some("No controller works, so the states are stale."),
+            Health::Unknown(_) => Some("It is unknown whether a controller works, so the states can be stale."),
+        }
+    }
+
     /// The whole document.
     pub(super) fn render(&self, page: Page) -> Markup {
         let Page { title, up, namespace, search, is_live, content } = page;
         let since = self.cluster.version(namespace.as_deref()).to_string();
         let query = query(&[("since", &since), ("namespace", namespace.as_deref().unwrap_or_default())]);
-        let changes = is_live.then(|| format!("{}/changes?{query}", self.root));
+        let changes = format!("{}/changes?{query}", self.root);
+        let doubt = self.doubt().filter(|_| is_live);
 
         html! {
             (DOCTYPE)
@@ -135,7 +158,8 @@ impl View<'_> {
                         span #live role="status" { span { "Live" } span { "Disconnected" } }
                         button #keys type="button" title="Keys" aria-label="Keys" { "?" }
                     }
-                    main data-changes=[changes] {
+                    main.doubted[doubt.is_some()] data-changes=(changes) data-still[!is_live] {
+                        @if let Some(doubt) = doubt { p #doubt role="status" { (icon("unknown")) (doubt) } }
                         (operator::operator(&self.cluster.processes, up.is_none()))
                         // The page of a namespace reads what it needs by name. The audit uses no watch either.
                         @if namespace.is_none() && is_live { (self.trouble()) }

@@ -41,7 +41,7 @@ use super::{
     access::{Access, guard},
     cluster::Cluster,
     operator::Probe,
-    pages::{self, Filter, Page, View},
+    pages::{self, Filter, Page, Revisions, View},
 };
 use crate::{
     cluster::matching_namespaces,
@@ -58,6 +58,8 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// How often the page of a namespace is updated without a change of its binding, because its objects and events are not
 /// watched.
 const PERIOD: Duration = Duration::from_secs(10);
+/// The longest silence towards a page. `script.js` takes a much longer one for a lost connection.
+const HEARTBEAT: Duration = Duration::from_secs(3);
 /// How often the state of the operator is read.
 const PROBE_PERIOD: Duration = Duration::from_secs(5);
 
@@ -172,6 +174,16 @@ impl App {
         Ok(listed.iter().filter(|namespace| selector.matches(namespace.labels())).map(ResourceExt::name_any).collect())
     }
 
+    async fn revisions(&self, class: &str) -> Result<Revisions> {
+        let (client, home) = (&self.reader.client, &self.operator.installation.operator_namespace);
+        let names: Vec<String> = self.cluster.borrow().including(class).into_iter().map(str::to_owned).collect();
+        let mut including = Vec::new();
+        for name in &names {
+            including.extend(revisions(client, home, name).await?);
+        }
+        Ok(Revisions { own: revisions(client, home, class).await?, including })
+    }
+
     /// Explains a namespace, as `nsclass explain` does.
     async fn explain(self: Arc<Self>, name: String) -> Result<Explanation> {
         // The futures of the command cannot move between threads.
@@ -215,8 +227,9 @@ async fn class(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -
 }
 
 async fn history(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
-    let revisions = revisions(&app.reader.client, &app.operator.installation.operator_namespace, &name).await;
-    app.page(|view| pages::history(view, &name, &revisions)).await
+    app.first_list().await;
+    let revisions = app.revisions(&name).await;
+    app.page_now(|view| pages::history(view, &name, &revisions))
 }
 
 async fn namespace(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
@@ -244,7 +257,8 @@ async fn changes(
             Some((Ok(Event::default().data("changed")), (cluster, version)))
         }
     };
-    Sse::new(stream::unfold((app.cluster.subscribe(), since), next)).keep_alive(KeepAlive::default())
+    let heartbeat = KeepAlive::new().interval(HEARTBEAT).event(Event::default().event("alive").data("alive"));
+    Sse::new(stream::unfold((app.cluster.subscribe(), since), next)).keep_alive(heartbeat)
 }
 
 /// The fields of a query string.

@@ -16,6 +16,9 @@ use super::{
     cluster::{Class, Cluster, Namespace, State},
 };
 
+/// How many namespaces of a group are shown.
+pub(super) const MAX_ROWS: usize = 12;
+
 /// How many namespaces have each state, in the order of [`State::ALL`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Counts(pub(super) [usize; State::ALL.len()]);
@@ -27,11 +30,10 @@ impl Counts {
         counts
     }
 
-    /// The same as a class counts them. It has the number of failing ones in its status.
-    pub(super) fn of_class<'c>(class: &Class, namespaces: impl Iterator<Item = &'c Namespace>) -> Self {
+    /// The same as a class counts them, except that a namespace which is leaving does not also fail.
+    pub(super) fn of_class<'c>(namespaces: impl Iterator<Item = &'c Namespace>) -> Self {
         let mut counts = Self::default();
         namespaces.for_each(|namespace| counts.0[namespace.state_in_class() as usize] += 1);
-        counts.0[State::Failing as usize] = class.status.namespaces.failing as usize;
         counts
     }
 
@@ -54,9 +56,10 @@ pub(super) struct NamespaceGroup<'c> {
 }
 
 impl NamespaceGroup<'_> {
-    pub(super) fn advice(&self) -> Option<Advice> {
-        let first = self.namespaces[0];
-        advice::of_namespace(self.reason, &first.message, self.class, &first.summary.namespace)
+    /// Its command names only the namespaces that a page shows.
+    pub(super) fn advice(&self, cluster: &Cluster) -> Option<Advice> {
+        let names: Vec<&str> = self.namespaces.iter().take(MAX_ROWS).map(|it| it.summary.namespace.as_str()).collect();
+        advice::of_namespaces(cluster, self.reason, &self.namespaces[0].message, self.class, &names)
     }
 }
 
@@ -106,7 +109,7 @@ pub(super) fn of_class<'c>(name: &'c str, class: &'c Class) -> impl Iterator<Ite
         .iter()
         .filter(|condition| ![conditions::RECONCILING, conditions::STALLED].contains(&condition.type_.as_str()));
     conditions.filter(move |condition| reasons.insert(&condition.reason)).filter_map(move |condition| {
-        let (state, advice) = advice::of_class(&condition.reason, name)?;
+        let (state, advice) = advice::of_class(&condition.reason, name, &class.status)?;
         let message = before_remedy(&condition.message, advice.remedy);
         let is_rejection = condition.reason == Remark::Invalid.as_str();
         Some(Notice { state, class: name, reason: None, is_rejection, advice, message, namespaces: Vec::new() })
@@ -124,7 +127,7 @@ pub(super) fn attention(cluster: &Cluster) -> Vec<Notice<'_>> {
             class: group.class,
             reason: Some(group.reason),
             is_rejection: false,
-            advice: group.advice()?,
+            advice: group.advice(cluster)?,
             message: &group.namespaces[0].message,
             namespaces: group.namespaces.iter().map(|namespace| namespace.summary.namespace.as_str()).collect(),
         })

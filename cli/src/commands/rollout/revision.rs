@@ -6,7 +6,7 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{api::Revision, names::TAKEN_BACK_ANNOTATION};
 
-use crate::revisions::first_number;
+use crate::revisions::{first_number, hash};
 
 /// A revision as a flag names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,11 +37,6 @@ impl fmt::Display for RevisionName {
             Self::Hash(hash) => hash.fmt(f),
         }
     }
-}
-
-/// The hash of a revision, which is the end of the object's name.
-pub(crate) fn hash(stored: &ControllerRevision) -> Option<Revision> {
-    stored.metadata.name.as_ref()?.rsplit('-').next()?.parse().ok()
 }
 
 /// Both names for people, such as `3 (5f0c91ab)`.

@@ -6,6 +6,30 @@ const field = find("header input");
 let source = null;
 let wanted = null;
 let isLoading = false;
+let hasMissedPage = false;
+let silence = null;
+
+// The dashboard sends a sign of life every three seconds. These are in milliseconds.
+const MAX_SILENCE = 10000;
+const MAX_LOADING = 30000;
+
+function setConnected(isConnected) {
+  const isStill = "still" in find("main").dataset;
+  document.documentElement.dataset.live = !isConnected || hasMissedPage ? "off" : isStill ? "still" : "on";
+  if (isConnected) awaitSign();
+}
+
+// A connection that hangs gives no error.
+function awaitSign() {
+  clearTimeout(silence);
+  silence = setTimeout(() => setConnected(false), MAX_SILENCE);
+}
+
+function onSign(hasChanged) {
+  setConnected(true);
+  // A still page is read only on request.
+  if (hasMissedPage || (hasChanged && !("still" in find("main").dataset))) show(location.href);
+}
 
 // Makes an element like another one, and keeps the parts that are equal, with their focus and selection.
 function update(old, next) {
@@ -42,14 +66,20 @@ async function show(address) {
   while (wanted) {
     const next = wanted;
     wanted = null;
-    const response = await fetch(next).catch(() => null);
-    if (!response) continue;
-    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    const request = fetch(next, { signal: AbortSignal.timeout(MAX_LOADING) });
+    const text = await request.then((response) => response.text()).catch(() => "");
+    const page = new DOMParser().parseFromString(text, "text/html");
+    hasMissedPage = !find("main", page);
+    if (hasMissedPage) {
+      setConnected(false);
+      continue;
+    }
     const focused = document.activeElement;
     document.title = page.title;
     update(find("main"), find("main", page));
     // An element that has moved loses the focus.
     if (focused !== document.activeElement && focused.isConnected) focused.focus();
+    setConnected(true);
     listen();
   }
   isLoading = false;
@@ -58,22 +88,18 @@ async function show(address) {
 // Waits for changes of the page that is shown, unless nobody sees it.
 function listen() {
   const address = find("main").dataset.changes;
-  if (!address) {
-    // This page is read only on request.
-    source?.close();
-    source = null;
-    delete document.documentElement.dataset.live;
-    return;
-  }
   const about = new URLSearchParams(address.split("?")[1]).get("namespace");
   if (source?.about === about && source.readyState !== EventSource.CLOSED && !document.hidden) return;
   source?.close();
   source = null;
+  clearTimeout(silence);
   if (document.hidden) return;
+  awaitSign();
   source = Object.assign(new EventSource(address), { about });
-  source.onopen = () => (document.documentElement.dataset.live = "on");
-  source.onerror = () => (document.documentElement.dataset.live = "off");
-  source.onmessage = () => show(location.href);
+  source.onopen = () => onSign(false);
+  source.onerror = () => setConnected(false);
+  source.onmessage = () => onSign(true);
+  source.addEventListener("alive", () => onSign(false));
 }
 
 function search() {

@@ -6,33 +6,34 @@ use serde_json::json;
 
 use super::{
     super::{
-        cluster::{Class, Namespace, State},
-        summary::{Counts, NamespaceGroup, groups, of_class},
+        cluster::{Class, Edit, Namespace, State},
+        summary::{Counts, MAX_ROWS, NamespaceGroup, groups, of_class},
     },
     Page, View,
     overview::{about, legend, slips},
-    parts::{bar, callout, capital, count, icon, number, remedy, row, row_with, sentence},
+    parts::{bar, callout, capital, command, count, icon, number, remedy, row, row_with, sentence},
 };
 use nsclass_shared::{
     api::{ExceptionCounts, conditions, get_condition},
     reason::Remark,
 };
 
-/// How many namespaces of a group are shown.
-const MAX_ROWS: usize = 12;
-
 pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec<String>>) -> Option<Page> {
     let class = view.cluster.classes.by_name.get(name)?;
     let total = view.cluster.of_class(name).count();
     let through_includes = view.cluster.count_through_includes(name);
-    let counts = Counts::of_class(class, view.cluster.of_class(name));
+    let counts = Counts::of_class(view.cluster.of_class(name));
     let content = html! {
         (heading(view, name, class, false))
         @for notice in of_class(name, class) {
             (callout(notice.state.word(), &html! {
                 strong { (sentence(notice.advice.meaning)) }
                 p { (capital(notice.message)) }
-                @if !notice.message.contains(" run nsclass ") { (remedy(&notice.advice)) }
+                @if notice.message.contains(" run nsclass ") {
+                    @for text in &notice.advice.commands { (command(text)) }
+                } @else {
+                    (remedy(&notice.advice))
+                }
             }))
         }
         (rollout(view, name, class))
@@ -41,11 +42,11 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
         }
         @if total > 0 {
             h2 { (count(total, "namespace")) }
-            (bar(counts))
+            (bar(view, counts))
             (legend(view, counts, name))
         } @else if through_includes == 0 && view.cluster.is_complete() {
             p.soft { "No namespace has this class. To give it to one:" }
-            (super::parts::command(&format!("kubectl label namespace NAMESPACE nsclass.io/name={name} --field-manager=nsclass")))
+            (command(&format!("kubectl label namespace NAMESPACE nsclass.io/name={name} --field-manager=nsclass")))
         }
         @for group in groups(view.cluster.of_class(name)) { (self::group(view, &group)) }
         (slips(view, view.cluster.of_class(name)))
@@ -84,13 +85,38 @@ fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
                 h2 { "Rollout" }
                 p {
                     (number(updated.len())) " of " (count(updated.len() + behind.len(), "namespace"))
-                    " have the latest revision."
+                    " have the latest revision" @if let Some(revision) = class.status.revision { ", " (revision) } "."
                 }
                 (steps(class))
                 progress.halted[rolled_out.reason == Remark::RolloutHalted.as_str()] max=(updated.len() + behind.len()) value=(updated.len()) {}
                 // A halt or a pause has its own box above.
                 @if rolled_out.reason == Remark::RollingOut.as_str() { p.soft { (sentence(&rolled_out.message)) } }
+                (by_edit(view, name, Edit::Arrived, &updated))
+                (by_edit(view, name, Edit::Pending, &behind))
             }
+        }
+    }
+}
+
+/// The namespaces that have the edit, or those that do not.
+fn by_edit(view: &View<'_>, class: &str, edit: Edit, namespaces: &[&Namespace]) -> Markup {
+    let title = if edit == Edit::Arrived { "With the edit" } else { "Without the edit" };
+    html! {
+        @if !namespaces.is_empty() {
+            section.group.names #(edit.word()) {
+                h3 { (title) span.reason { (count(namespaces.len(), "namespace")) } }
+                ul.rows { @for namespace in namespaces.iter().take(MAX_ROWS) { (row_with(view, namespace, "")) } }
+                (show_all(view, namespaces, &[("class", class), ("edit", edit.word())]))
+            }
+        }
+    }
+}
+
+/// The way to the whole list, if a group shows only some of its namespaces.
+fn show_all(view: &View<'_>, namespaces: &[&Namespace], filter: &[(&str, &str)]) -> Markup {
+    html! {
+        @if namespaces.len() > MAX_ROWS {
+            a.more data-row href=(view.list(filter)) { "Show all " (number(namespaces.len())) }
         }
     }
 }
@@ -158,7 +184,7 @@ fn exceptions(view: &View<'_>, class: &str) -> Markup {
                 }
                 ul.rows { @for namespace in namespaces.iter().take(MAX_ROWS) { (row_with(view, namespace, "")) } }
                 @if namespaces.len() > MAX_ROWS {
-                    (super::parts::command("kubectl get nscb -o custom-columns='NAME:metadata.name,EXCEPTIONS:status.exceptions[*].object'"))
+                    (command("kubectl get nscb -o custom-columns='NAME:metadata.name,EXCEPTIONS:status.exceptions[*].object'"))
                 }
             }
         }
@@ -167,25 +193,22 @@ fn exceptions(view: &View<'_>, class: &str) -> Markup {
 
 fn group(view: &View<'_>, group: &NamespaceGroup<'_>) -> Markup {
     let NamespaceGroup { state, class, reason, namespaces } = group;
-    let advice = group.advice().filter(|_| *state != State::Ready);
+    let advice = group.advice(view.cluster).filter(|_| *state != State::Ready);
     let other = match namespaces.iter().filter(|namespace| view.cluster.is_behind(namespace)).count() {
         _ if *state != State::Ready => "Nothing is known yet.".to_owned(),
+        _ if view.doubt().is_some() => "Everything was applied when a controller last looked.".to_owned(),
         0 => "Everything is applied.".to_owned(),
         behind => format!("Ready. The rollout has yet to reach {}.", count(behind, "namespace")),
     };
     html! {
         section.group.(state.word()) #(reason) {
             h3 {
-                (icon(state.word())) (advice.as_ref().map_or(&*other, |advice| advice.meaning))
+                (icon(view.word(*state))) (advice.as_ref().map_or(&*other, |advice| advice.meaning))
                 span.reason { (reason) " · " (count(namespaces.len(), "namespace")) }
             }
             @if let Some(advice) = &advice { (remedy(advice)) }
             ul.rows { @for namespace in namespaces.iter().take(MAX_ROWS) { (row(view, namespace)) } }
-            @if namespaces.len() > MAX_ROWS {
-                a.more data-row href=(view.list(&[("class", class), ("reason", reason)])) {
-                    "Show all " (number(namespaces.len()))
-                }
-            }
+            (show_all(view, namespaces, &[("class", class), ("reason", reason)]))
         }
     }
 }

@@ -39,10 +39,10 @@ pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Res
             @if let Some(namespace) = watched {
                 // The binding can be out of date.
                 @let is_refuted = namespace.state == State::Ready && !explanation.as_ref().is_ok_and(Explanation::is_fine);
-                @if !is_refuted { " " (badge(namespace.state)) }
+                @if !is_refuted { " " (badge(view, namespace.state)) }
                 @if let Some(at) = namespace.removal { " " small.soft { (time(view, at)) } }
             } @else if explanation.as_ref().is_ok_and(|explanation| explanation.ready.is_some() && explanation.is_fine()) {
-                " " (badge(State::Ready))
+                " " (badge(view, State::Ready))
             }
         }
         (content)
@@ -68,9 +68,12 @@ fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespac
                 " · Revision " (revision) @if *is_earlier { ", until the rollout of the class reaches this namespace" }
             }
         }
-        (problems(explanation, watched))
-        (inputs(&explanation.inputs))
-        @if explanation.has_class() || !explanation.access.entries.is_empty() { (table(&explanation.access)) }
+        (problems(view, explanation, watched))
+        (inputs(explanation))
+        @if explanation.has_class() || !explanation.access.entries.is_empty() {
+            (table(&explanation.access))
+            p.soft { "ClusterRoleBindings that no class manages are left out." }
+        }
         @if explanation.has_class() { (table(&explanation.quotas)) }
         h2 { "Objects" }
         @if objects.is_empty() {
@@ -101,7 +104,7 @@ fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespac
 }
 
 /// Why the namespace is not ready, its failures, the halt that it causes, and the notes.
-fn problems(explanation: &Explanation, watched: Option<&Namespace>) -> Markup {
+fn problems(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespace>) -> Markup {
     let Explanation { name, ready, failures, notes, .. } = explanation;
     let problem = ready.as_ref().filter(|ready| ready.status != "True");
     let fallback_state =
@@ -114,30 +117,41 @@ fn problems(explanation: &Explanation, watched: Option<&Namespace>) -> Markup {
         @if let Some(ready) = problem {
             (callout(state.word(), &html! {
                 strong { (without_remedy(&ready.message, &ready.reason)) }
-                @if let Some(advice) = advice::of_namespace(&ready.reason, &ready.message, class, name) {
+                @if let Some(advice) = advice::of_namespaces(view.cluster, &ready.reason, &ready.message, class, &[name]) {
                     // This page says all that the command says.
-                    (remedy(&Advice { command: advice.command.filter(|command| !command.starts_with("nsclass explain")), ..advice }))
+                    @let repairs = advice.commands.into_iter().filter(|command| !command.starts_with("nsclass explain"));
+                    (remedy(&Advice { commands: repairs.collect(), ..advice }))
+                }
+                @for input in explanation.inputs.iter().filter(|input| input.bad.is_some()) {
+                    (command(&advice::of_input(name, input)))
                 }
             }))
         }
         (failed(failures, problem.map_or("", |ready| &ready.message)))
-        @if let Some(halt) = &explanation.halt { (callout("failing", &html! { strong { (halt) } })) }
+        @if let Some(halt) = &explanation.halt {
+            @let commands = view.cluster.classes.by_name.get(class).map(|it| advice::of_halt(class, &it.status));
+            (callout("failing", &html! { strong { (halt) } @for text in commands.iter().flatten() { (command(text)) } }))
+        }
         @for note in notes { (callout("waiting", &html! { p { (sentence(note)) } })) }
     }
 }
 
-fn inputs(inputs: &[InputValue]) -> Markup {
+fn inputs(explanation: &Explanation) -> Markup {
+    let inputs = &explanation.inputs;
     html! {
         @if !inputs.is_empty() {
             h2 { "Inputs" }
             ul.rows.facts {
-                @for InputValue { name, description, value, source, bad, .. } in inputs {
+                @for input in inputs {
+                    @let InputValue { name, description, value, source, bad, .. } = input;
                     li.row {
                         // An empty value counts as set, and can still make an item fail.
                         @let is_empty = value.as_deref() == Some("");
                         (icon(if bad.is_some() { "failing" } else if is_empty { "unknown" } else { "ready" }))
                         strong { (name) }
-                        @if is_empty { span { "empty" } } @else if let Some(value) = value { code { (value) } }
+                        @if is_empty { span { "empty" } } @else if let Some(value) = value {
+                            code { @if explanation.fills_secret(input) { (crate::secrets::HIDDEN) } @else { (value) } }
+                        }
                         span.soft { (description) }
                         span.kind { (source) }
                     }

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::{
     super::{
-        cluster::{Namespace, State},
+        cluster::{Cluster, Edit, Namespace, State},
         summary::Counts,
     },
     Page, View,
@@ -24,6 +24,7 @@ pub(in super::super) struct Filter {
     class: String,
     state: String,
     reason: String,
+    edit: String,
     page: usize,
 }
 
@@ -36,39 +37,54 @@ impl Filter {
             class: field("class"),
             state: field("state"),
             reason: field("reason"),
+            edit: field("edit"),
             page: field("page").parse().unwrap_or(0),
         }
     }
 
-    fn matches(&self, namespace: &Namespace) -> bool {
+    fn fields(&self) -> [(&'static str, &str); 5] {
+        [
+            ("q", &self.search),
+            ("class", &self.class),
+            ("state", &self.state),
+            ("reason", &self.reason),
+            ("edit", &self.edit),
+        ]
+    }
+
+    fn matches(&self, cluster: &Cluster, namespace: &Namespace) -> bool {
+        let edit = if cluster.is_behind(namespace) { Edit::Pending } else { Edit::Arrived };
         let is = |wanted: &str, value: &str| wanted.is_empty() || wanted == value;
         let state = if self.class.is_empty() { namespace.state } else { namespace.state_in_class() };
         is(&self.class, &namespace.class)
             && is(&self.state, state.word())
+            && (self.edit.is_empty() || (self.edit == edit.word() && namespace.state != State::OutOfScope))
             && is(&self.reason, &namespace.summary.reason)
             && (namespace.summary.namespace.contains(&self.search) || namespace.class.contains(&self.search))
     }
 }
 
 pub(in super::super) fn namespaces(view: &View<'_>, filter: &Filter) -> Page {
-    let mut found: Vec<&Namespace> = view.cluster.namespaces().filter(|namespace| filter.matches(namespace)).collect();
+    let mut found: Vec<&Namespace> =
+        view.cluster.namespaces().filter(|namespace| filter.matches(view.cluster, namespace)).collect();
     // Those with the text in their own name first, then the urgent ones.
     found.sort_by_key(|namespace| (!namespace.summary.namespace.contains(&filter.search), namespace.state));
     let is_search = !filter.search.is_empty();
     let classes = view.cluster.classes.by_name.keys().filter(|class| is_search && class.contains(&filter.search));
-    let shown = found.iter().skip(filter.page * PAGE).take(PAGE);
-    let link = |page: usize| {
-        let page = page.to_string();
-        let Filter { search, class, state, reason, .. } = filter;
-        view.list(&[("q", search), ("class", class), ("state", state), ("reason", reason), ("page", &page)])
-    };
+    let is_only_search = is_search && filter.fields()[1..].iter().all(|(_, value)| value.is_empty());
+    let without_class = view.cluster.without_class().filter(|name| is_only_search && name.contains(&filter.search));
+    let without_class: Vec<&String> = without_class.collect();
+    let total = found.len() + without_class.len();
+    let page = filter.page.min(total.saturating_sub(1) / PAGE);
+    let rows = found.iter().map(|namespace| row_with_class(view, namespace));
+    let rows = rows.chain(without_class.iter().map(|name| row_without_class(view, name)));
+    let link = |page: usize| view.list(&[&filter.fields()[..], &[("page", &page.to_string())]].concat());
     let content = html! {
-        h1 { (count(found.len(), "namespace")) }
+        h1 { (count(total, "namespace")) }
         (chosen(view, filter))
-        @if filter.state.is_empty() && filter.reason.is_empty() && !is_search {
-            @let class = view.cluster.classes.by_name.get(&filter.class);
+        @if filter.state.is_empty() && filter.reason.is_empty() && filter.edit.is_empty() && !is_search {
             @let all = found.iter().copied();
-            (legend(view, match class { Some(class) => Counts::of_class(class, all), None => Counts::of(all) }, &filter.class))
+            (legend(view, if filter.class.is_empty() { Counts::of(all) } else { Counts::of_class(all) }, &filter.class))
         }
         ul.rows {
             @for class in classes {
@@ -76,39 +92,45 @@ pub(in super::super) fn namespaces(view: &View<'_>, filter: &Filter) -> Page {
                     a.row data-row href=(view.class(class)) { span.tag { "Class" } strong { (class) } }
                 }
             }
-            @for namespace in shown { (row_with_class(view, namespace)) }
+            @for row in rows.skip(page * PAGE).take(PAGE) { (row) }
         }
-        @if found.is_empty() { p.soft { "No namespace with a class matches." } }
-        @if found.len() > PAGE {
+        @if total == 0 { p.soft { "No namespace matches." } }
+        @if total > PAGE {
             nav.pages {
-                @if filter.page > 0 { a rel="prev" href=(link(filter.page - 1)) { "← Previous" } }
-                span.soft {
-                    (number(filter.page * PAGE + 1)) " to " (number(found.len().min((filter.page + 1) * PAGE)))
-                }
-                @if (filter.page + 1) * PAGE < found.len() { a rel="next" href=(link(filter.page + 1)) { "Next →" } }
+                @if page > 0 { a rel="prev" href=(link(page - 1)) { "← Previous" } }
+                span.soft { (number(page * PAGE + 1)) " to " (number(total.min((page + 1) * PAGE))) }
+                @if (page + 1) * PAGE < total { a rel="next" href=(link(page + 1)) { "Next →" } }
             }
         }
     };
     Page { search: filter.search.clone(), ..Page::new("Namespaces", content).below(view.home(), "Overview") }
 }
 
+fn row_without_class(view: &View<'_>, name: &str) -> Markup {
+    html! {
+        li #{ "namespace-" (name) } {
+            a.row data-row href=(view.namespace(name)) {
+                (icon(State::OutOfScope.word())) strong title=(name) { (name) } span.soft {} span.kind { "no class" }
+            }
+        }
+    }
+}
+
 /// What the list is limited to, each with a link that removes the limit.
 fn chosen(view: &View<'_>, filter: &Filter) -> Markup {
-    let Filter { search, class, state, reason, .. } = filter;
-    let fields = [("q", search), ("class", class), ("state", state), ("reason", reason)];
+    let fields = filter.fields();
     let without = |name: &str| {
-        let others: Vec<(&str, &str)> =
-            fields.iter().filter(|(field, _)| *field != name).map(|(field, value)| (*field, value.as_str())).collect();
+        let others: Vec<(&str, &str)> = fields.into_iter().filter(|(field, _)| *field != name).collect();
         view.list(&others)
     };
-    let is_state = |value: &str| State::ALL.iter().any(|state| state.word() == value);
+    let word = |value: &str| State::ALL.into_iter().find(|state| state.word() == value).map(|state| view.word(state));
     html! {
         ul.legend {
             @for (name, value) in fields.iter().filter(|(name, value)| *name != "q" && !value.is_empty()) {
                 li {
                     a href=(without(name)) title="Remove this filter" {
-                        @if is_state(value) { (icon(value)) }
-                        (value) " ×"
+                        @if let Some(word) = word(value) { (icon(word)) (word) } @else { (value) }
+                        " ×"
                     }
                 }
             }

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::{
-    super::operator::{Health, Processes},
+    super::operator::{Health, Processes, UNDO_RELEASE},
     parts::{command, icon},
 };
 
@@ -33,7 +33,11 @@ pub(super) fn operator(processes: &Processes, is_overview: bool) -> Markup {
                         }
                     }
                 }
-                @if is_down { (command("nsclass check")) }
+                @if matches!(&processes.controller, Health::Down(why) if why.ends_with(UNDO_RELEASE)) {
+                    (command(UNDO_RELEASE))
+                } @else if is_down {
+                    (command("nsclass check"))
+                }
             }
         }
     }

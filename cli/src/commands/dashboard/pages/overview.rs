@@ -40,7 +40,7 @@ pub(in super::super) fn overview(view: &View<'_>) -> Page {
         } @else {
             h1 { (count(all.total(), "namespace")) }
         }
-        @if all.total() > 0 { (bar(all)) (legend(view, all, "")) }
+        @if all.total() > 0 { (bar(view, all)) (legend(view, all, "")) }
         (without_class(view))
         (left_scope(view))
         @if !notices.is_empty() {
@@ -129,7 +129,7 @@ pub(super) fn legend(view: &View<'_>, counts: Counts, class: &str) -> Markup {
         ul.legend {
             @for state in State::ALL.into_iter().filter(|state| counts.get(*state) > 0) {
                 li { a href=(view.list(&[("class", class), ("state", state.word())])) {
-                    (icon(state.word())) strong { (number(counts.get(state))) } " " (state.word())
+                    (icon(view.word(state))) strong { (number(counts.get(state))) } " " (view.word(state))
                     @if state == State::Failing && suspended > 0 { ", " (number(suspended)) " of them suspended" }
                 } }
             }
@@ -177,7 +177,7 @@ fn class_row(view: &View<'_>, name: &str, class: &Class) -> Markup {
     html! {
         li #{ "class-" (name) } {
             a.row.class-row data-row href=(view.class(name)) {
-                strong { (name) }
+                strong title=(name) { (name) }
                 span.soft { (about(view, name, class)) }
                 span.numbers {
                     @for state in State::ALL {
@@ -188,7 +188,7 @@ fn class_row(view: &View<'_>, name: &str, class: &Class) -> Markup {
                     @if class.status.rollout.is_some() { span.waiting { (number(behind)) " to be rolled out" } }
                     @if through_includes > 0 { span.soft { (number(through_includes)) " through includes" } }
                 }
-                (bar(counts))
+                (bar(view, counts))
                 span.total { @if view.cluster.bindings.is_complete { (number(total)) } @else { "unknown" } }
             }
         }

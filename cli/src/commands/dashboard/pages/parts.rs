@@ -20,7 +20,7 @@ fn shape(state: &str) -> &'static str {
         "failing" => r#"<path d="M8 4.2v4.4M8 11.2v.3"/>"#,
         "leaving" => r#"<path d="M4.5 8h7M8.7 5.2L11.5 8l-2.8 2.8"/>"#,
         "out-of-scope" | "differs" => r#"<path d="M5 8h6"/>"#,
-        "unknown" => r#"<path d="M6 6.2a2 2 0 1 1 2 2v.6M8 11.4v.2"/>"#,
+        "unknown" | "stale" => r#"<path d="M6 6.2a2 2 0 1 1 2 2v.6M8 11.4v.2"/>"#,
         _ => r#"<path d="M8 4.6V8l2.2 1.6"/>"#,
     }
 }
@@ -37,22 +37,24 @@ pub(super) fn icon(state: &str) -> Markup {
 }
 
 /// Icon and word of a state.
-pub(super) fn badge(state: State) -> Markup {
-    html! { span.badge.(state.word()) { (icon(state.word())) (capital(state.word())) } }
+pub(super) fn badge(view: &View<'_>, state: State) -> Markup {
+    let word = view.word(state);
+    html! { span.badge.(word) { (icon(word)) (capital(word)) } }
 }
 
 /// How many namespaces have each state, as a bar.
-pub(super) fn bar(counts: Counts) -> Markup {
+pub(super) fn bar(view: &View<'_>, counts: Counts) -> Markup {
     let widths = State::ALL.map(|state| width(counts.get(state), counts.total()));
     let all = widths.iter().sum::<f64>().max(1.0);
     let mut end = 0.0;
     let parts = State::ALL.iter().zip(widths).filter(|(_, width)| *width > 0.0).map(|(state, width)| {
         let start = end;
         end += 100.0 * width / all;
-        (state.word(), format!("{start:.2}"), format!("{:.2}", end - start))
+        (view.word(*state), format!("{start:.2}"), format!("{:.2}", end - start))
     });
     let label = State::ALL.iter().filter(|state| counts.get(**state) > 0);
-    let label: Vec<String> = label.map(|state| format!("{} {}", number(counts.get(*state)), state.word())).collect();
+    let label: Vec<String> =
+        label.map(|state| format!("{} {}", number(counts.get(*state)), view.word(*state))).collect();
     html! {
         svg.bar viewBox="0 0 100 1" preserveAspectRatio="none" role="img" aria-label=(label.join(", ")) {
             @for (state, start, width) in parts { rect.(state) x=(start) width=(width) height="1" {} }
@@ -75,22 +77,25 @@ pub(super) fn callout(state: &str, content: &Markup) -> Markup {
 pub(super) fn remedy(advice: &Advice) -> Markup {
     html! {
         p.remedy { (sentence(advice.remedy)) }
-        @if let Some(command) = &advice.command { (self::command(command)) }
+        @for command in &advice.commands { (self::command(command)) }
     }
 }
 
 /// A command with a button that copies it.
 pub(super) fn command(text: &str) -> Markup {
-    // Add the dashboard's --kubeconfig and --context, so that the copied command reaches the same cluster.
-    let text = crate::connection::same_cluster()
-        .iter()
-        .fold(text.to_owned(), |all, flag| all + " " + &crate::escape::shell(flag));
+    let text = with_flags(text, &crate::connection::this_cluster());
     html! {
         div.command {
             code { (text) }
             button type="button" data-copy=(text) { span { "Copy" } span { "Copied" } }
         }
     }
+}
+
+/// The command with these flags. They stand before a document that it reads.
+fn with_flags(command: &str, flags: &[String]) -> String {
+    let (start, document) = command.split_at(command.find(" <<").unwrap_or(command.len()));
+    flags.iter().fold(start.to_owned(), |all, flag| all + " " + &crate::escape::shell(flag)) + document
 }
 
 /// A row for a namespace, with what is wrong there.
@@ -116,8 +121,8 @@ fn linked_row(view: &View<'_>, namespace: &Namespace, details: &Markup) -> Marku
     html! {
         li #{ "namespace-" (name) } {
             a.row data-row href=(view.namespace(name)) {
-                (icon(namespace.state.word()))
-                strong { (name) }
+                (icon(view.word(namespace.state)))
+                strong title=(name) { (name) }
                 (details)
                 @if let Some(removal) = namespace.removal { (time(view, removal)) }
             }
@@ -175,6 +180,13 @@ fn span(distance: SignedDuration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn c101_the_flags_of_a_command_stand_before_its_document() {
+        let flags = ["--context=a b".to_owned()];
+        assert_eq!(with_flags("nsclass check", &flags), "nsclass check '--context=a b'");
+        assert_eq!(with_flags("kubectl apply <<'END'\nEND", &flags), "kubectl apply '--context=a b' <<'END'\nEND");
+    }
 
     #[test]
     fn numbers_and_durations_are_readable() {

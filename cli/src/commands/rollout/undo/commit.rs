@@ -19,9 +19,9 @@ pub(super) const KEEP_RIGHTS: &str = "If the commit also gave the controller rig
 /// A revert comes first, because the class in the cluster can be made of several files.
 pub(super) fn advice(tool: &str, class: &DynamicObject, spec: &Value) -> String {
     let name = class.name_any();
-    let items = [&class.data["spec"], spec].into_iter().filter_map(|spec| spec["resources"].as_array()).flatten();
-    let secrets: String = items.filter(|item| item["kind"] == "Secret").map(Value::to_string).collect();
-    let [now, restored] = [&class.data["spec"], spec].map(|spec| manifest(&name, &without_secret_data(spec, &secrets)));
+    let mut specs = [class.data["spec"].clone(), spec.clone()];
+    crate::secrets::hide(&mut specs);
+    let [now, restored] = specs.map(|spec| manifest(&name, &spec));
     let difference = TextDiff::from_lines(&now, &restored).unified_diff().context_radius(3).to_string();
     let difference = if difference.is_empty() { "(only such data differs)\n" } else { &difference };
     let handover = handover_patch(class).map(|patch| {
@@ -36,31 +36,6 @@ pub(super) fn advice(tool: &str, class: &DynamicObject, spec: &Value) -> String 
          If you cannot revert, commit the manifest on standard output. It includes the patches of this cluster.{}",
         handover.unwrap_or_default()
     )
-}
-
-/// The spec without the data of its Secrets, and without the values and inputs that `secrets`, their text, reads.
-fn without_secret_data(spec: &Value, secrets: &str) -> Value {
-    const HIDDEN: &str = "(hidden)";
-    let mut spec = spec.clone();
-    let items = spec.get_mut("resources").and_then(Value::as_array_mut).into_iter().flatten();
-    for secret in items.filter(|item| item["kind"] == "Secret") {
-        for field in ["data", "stringData"] {
-            if let Some(data) = secret.get_mut(field) {
-                *data = HIDDEN.into();
-            }
-        }
-    }
-    // The default of an input can read a value, so inputs come first.
-    let mut readers = secrets.to_owned();
-    for (field, variable) in [("inputs", ".Inputs"), ("values", ".Values")] {
-        for (key, value) in spec.get_mut(field).and_then(Value::as_object_mut).into_iter().flatten() {
-            if readers.contains(&format!("{variable}.{key}")) {
-                readers.push_str(&value.to_string());
-                *value = HIDDEN.into();
-            }
-        }
-    }
-    spec
 }
 
 /// The class with this spec, and with the labels, the annotations and the pause that Git has.

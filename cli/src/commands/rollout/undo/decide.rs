@@ -23,9 +23,9 @@ use crate::{
     classes::including::RelatedClasses,
     commands::rollout::{
         appliers::Applied,
-        revision::{RevisionName, hash, list_taken_back},
+        revision::{RevisionName, list_taken_back},
     },
-    revisions::{first_number, specs},
+    revisions::{first_number, hash, specs},
 };
 
 pub(super) const SELECTOR: &str = "namespaceSelector";

@@ -37,8 +37,8 @@ use serde_json::Value;
 
 use super::facts::{Facts, contains_spec, is_same_spec};
 use crate::{
-    commands::rollout::revision::{RevisionName, hash, is_listed_as_taken_back, listed_number, was_taken_back},
-    revisions::{first_number, latest_since, specs},
+    commands::rollout::revision::{RevisionName, is_listed_as_taken_back, listed_number, was_taken_back},
+    revisions::{first_number, hash, latest_since, specs},
 };
 
 /// Edits of different classes that follow each other within this time can come from one apply.

@@ -21,7 +21,7 @@ use super::{
     report::{advice, changes, unrestored_fields},
     write::restored,
 };
-use crate::commands::rollout::revision::{RevisionName, hash};
+use crate::{commands::rollout::revision::RevisionName, revisions::hash};
 
 /// What an undo has reported.
 #[derive(Clone, Debug)]

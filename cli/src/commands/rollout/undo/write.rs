@@ -17,12 +17,10 @@ use super::decide::{ClassChange, Pace, Undo};
 use crate::{
     classes::classes,
     cluster::with_managers,
-    commands::rollout::{
-        appliers::{Applied, UNDO_MANAGER, gitops_tool, hand_back, last_applied_after_undo},
-        revision::hash,
-    },
+    commands::rollout::appliers::{Applied, UNDO_MANAGER, gitops_tool, hand_back, last_applied_after_undo},
     conflict::write_while_unchanged,
     managers::LAST_APPLIED,
+    revisions::hash,
 };
 
 /// What became of one change.
