@@ -22,7 +22,8 @@ pub struct InputSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "default_schema")]
     pub default: Option<Literal>,
-    /// Whether each namespace must have the key. A required input cannot have a default.
+    /// Whether each namespace must have the key. A required string must not be empty, and a required list can be. A
+    /// required input cannot have a default.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub required: bool,
     /// What the input is for. `nsclass explain` shows it.

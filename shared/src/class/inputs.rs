@@ -180,7 +180,11 @@ impl Input {
 
         let write = || format!("write {}", self.allowed());
         let (problem, remedy) = match variables.keys_of(self) {
-            [None, None] if self.is_required => (format!("{} is required, but not set", self.key()), write()),
+            [None, None] if self.is_required => {
+                let has_key = self.keys.iter().any(|key| variables.get(key).is_some());
+                let state = if has_key { "empty" } else { "not set" };
+                (format!("{} is required, but {state}", self.key()), write())
+            }
             [Some(annotation), Some(label)] if annotation != label => (
                 format!(
                     "{} is {} as a label, but {} as an annotation",

@@ -90,9 +90,10 @@ impl<'a> Variables<'a> {
         input.value(&|variable| self.get(variable))
     }
 
-    /// The annotation and the label of an input.
+    /// The annotation and the label of an input. Both are `None` if neither gives it a value.
     pub(super) fn keys_of(&self, input: &Input) -> [Option<&'a str>; 2] {
-        input.keys.each_ref().map(|key| self.get(key))
+        let keys = input.keys.each_ref().map(|key| self.get(key));
+        if keys.iter().flatten().any(|text| input.is_set_by(text)) { keys } else { [None, None] }
     }
 
     /// The name of the namespace.

@@ -95,6 +95,31 @@ fn c121_a_bad_value_is_named_fails_what_reads_it_and_is_not_recorded() {
 }
 
 #[test]
+fn c121_a_required_string_is_missing_if_it_is_empty() {
+    let class = class(spec(&json!({ "required": true }), "{{ .Inputs.x }}"));
+
+    for namespace in [Blue::annotated([(KEY, "")]), Blue::labelled([(KEY, "")])] {
+        let bad_values = class.bad_values(&namespace.variables());
+        assert_eq!(bad_values[0].problem, format!("{KEY} is required, but empty"));
+
+        let rendered = render(&class, &namespace);
+        assert_eq!(rendered, render(&class, &Blue::default()));
+        assert_eq!(rendered.objects, []);
+    }
+}
+
+#[test]
+fn c121_a_required_list_and_an_optional_string_can_be_empty() {
+    for input in [json!({ "type": "list", "required": true }), json!({}), json!({ "default": "a" })] {
+        let class = class(spec(&input, "{{ .Inputs.x }}"));
+        let namespace = Blue::annotated([(KEY, "")]);
+
+        assert_eq!(class.bad_values(&namespace.variables()), [], "{input}");
+        assert_eq!(render(&class, &namespace).objects[0].manifest["data"]["out"], "", "{input}");
+    }
+}
+
+#[test]
 fn c120_mistakes_in_declarations_and_templates_say_what_to_write() {
     let plain = "{{ .Inputs.x }}";
     for (input, text, expected) in [

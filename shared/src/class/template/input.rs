@@ -27,11 +27,17 @@ pub(crate) struct Input {
 impl Input {
     pub(crate) const PREFIX: &str = ".Inputs.";
 
+    /// Whether a key with this text gives the input a value. A required string is missing if it is empty, because an
+    /// empty string often means "everything", as in the host of an Ingress (class.md C121).
+    pub(crate) fn is_set_by(&self, text: &str) -> bool {
+        !(text.is_empty() && self.is_required && self.kind == InputType::String)
+    }
+
     /// The annotation, or else the label, or else the default. It is not validated, because a recorded value must stay
     /// usable.
     pub(crate) fn value<'v>(&self, lookup: Lookup<'_, 'v>) -> Option<Cow<'v, str>> {
         if let Some(text) = self.keys.iter().find_map(lookup) {
-            return Some(text.into());
+            return self.is_set_by(text).then_some(text.into());
         }
         let text = |template: &Template| Some(template.evaluate(MAX_OBJECT_BYTES, lookup).ok()?.as_str()?.to_owned());
         let elements: Vec<String> = self.default.as_ref()?.iter().map(text).collect::<Option<_>>()?;
