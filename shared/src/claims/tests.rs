@@ -340,6 +340,29 @@ fn c112_a_former_home_gives_no_default_and_withdraws_neither_a_setting_nor_an_un
     }
 }
 
+#[test]
+fn c112_a_former_home_withdraws_the_elements_of_a_list_that_only_a_grant_tests() {
+    let readers = "var.nsclass.io/readers";
+    let mut class = class();
+    class["inputs"] = json!({ "readers": { "type": "list" } });
+    let mut grant = crate::testing::role_binding(json!([crate::testing::group("auditors")]));
+    grant["metadata"]["annotations"] = json!({ "nsclass.io/when": ".Inputs.readers" });
+    class["resources"].as_array_mut().unwrap().push(grant);
+
+    let mut home = home("cpu=9", &["blue--a"]);
+    merge(home.namespace.as_mut().unwrap().annotations_mut(), &json!({ readers: "a,b" }));
+    settle(&mut home, &class, 0);
+    home.members.get_mut("blue--a").unwrap().metadata.creation_timestamp = Some(Time(Timestamp::UNIX_EPOCH));
+
+    let former_home = home.namespace.as_mut().unwrap();
+    former_home.metadata.creation_timestamp = Some(Time(Timestamp::UNIX_EPOCH));
+    merge(former_home.labels_mut(), &json!({ "claims.nsclass.io/std": null }));
+    merge(former_home.annotations_mut(), &json!({ readers: "b,c" }));
+    settle(&mut home, &class, 0);
+
+    assert_eq!(home.members["blue--a"].annotations()[readers], "b");
+}
+
 /// Changes the claim `blue--a`, whose class allows 9 hours. Returns the ttl of its namespace, the hour of its end, and
 /// the reason.
 fn push(home: &mut Home, ttl: &str, renewal: &str, hours: i64) -> String {

@@ -5,12 +5,15 @@
 //! ```yaml
 //! nsclass.io/when: .Inputs.size in (small, large), var.nsclass.io/stage=prod
 //! ```
+//!
+//! A list counts as set if it has elements, so `.Inputs.admins` and `!.Inputs.admins` are its only tests.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 use super::{
     finding::{Finding, ItemRef, Reason},
     guarded::GuardedKeys,
+    list::List,
     path::FieldPath,
     template::{Declarations, Input, Operand, TemplateErrorKind, Variable},
     variables::Variables,
@@ -34,7 +37,7 @@ pub(super) struct Condition {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Holds {
     No,
-    /// The condition reads an input whose value is not valid.
+    /// The condition reads an input whose value is not valid, or a required one that is missing.
     Undecided,
     Yes,
 }
@@ -71,8 +74,9 @@ impl Condition {
             };
 
             if let Some(input) = operand.input() {
-                if input.kind == InputType::List {
-                    return Err(error(format!("{key} is a list"), "use an input of another type"));
+                if input.kind == InputType::List && values.is_some() {
+                    let remedy = format!("write {key} alone, to test that it has elements");
+                    return Err(error(format!("{key} is a list, which cannot be compared"), &remedy));
                 }
                 if input.kind == InputType::Boolean && values.is_none() {
                     return Err(error(
@@ -105,6 +109,11 @@ impl Condition {
         self.operands().flat_map(Operand::variables)
     }
 
+    /// Whether this input is a list that must have elements. Then taking elements away never makes the condition hold.
+    pub(super) fn needs_elements_of(&self, input: &Input) -> bool {
+        input.kind == InputType::List && !self.selector.allows(&format!("{}{}", Input::PREFIX, input.name), None)
+    }
+
     /// Each label that the condition reads, with values that give all its results. An input counts as its label.
     pub(super) fn sample_labels(&self) -> Vec<(&str, &str)> {
         /// Stands for the values that the condition does not name. It is valid as text, integer and quantity.
@@ -117,6 +126,7 @@ impl Condition {
             let values: Vec<&str> = match operand.input() {
                 Some(input) if !input.choices.is_empty() => input.choices.iter().map(String::as_str).collect(),
                 Some(input) if input.kind == InputType::Boolean => vec!["false", "true"],
+                Some(input) if input.kind == InputType::List => vec!["", OTHER],
                 _ => compared.into_iter().flatten().map(String::as_str).chain([OTHER]).collect(),
             };
             samples.extend(values.into_iter().map(|value| (label, value)));
@@ -133,14 +143,21 @@ impl Condition {
     /// Whether it holds, whoever can set its keys.
     pub(super) fn matches(&self, variables: &Variables<'_>) -> Holds {
         let of_key = |(key, operand): (&String, &Operand)| {
-            if operand.input().is_some_and(|input| input.is_bad(variables)) {
-                Holds::Undecided
-            } else if self.selector.allows(key, operand.value(&|variable| variables.get(variable)).as_deref()) {
-                Holds::Yes
-            } else {
-                Holds::No
+            if operand.input().is_some_and(|input| input.leaves_condition_open(variables)) {
+                return Holds::Undecided;
             }
+
+            let value = if operand.input().is_some_and(|input| input.kind == InputType::List) {
+                let Ok(elements) = List(vec![operand.clone()]).in_order(variables) else { return Holds::Undecided };
+                elements.into_iter().next().map(Cow::Owned)
+            } else {
+                operand.value(&|variable| variables.get(variable))
+            };
+            if self.selector.allows(key, value.as_deref()) { Holds::Yes } else { Holds::No }
         };
         self.operands.iter().map(of_key).min().unwrap_or(Holds::Yes)
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -173,6 +173,18 @@ impl Input {
         self.check(variables).is_some() && variables.keys_of(self) == [None, None]
     }
 
+    /// Whether a condition that reads this input is undecided. A required list that is missing does not count as empty
+    /// here, because a mistyped key would then remove a guardrail.
+    pub(super) fn leaves_condition_open(&self, variables: &Variables<'_>) -> bool {
+        self.is_bad(variables) || self.is_missing(variables)
+    }
+
+    /// Whether a change to today's value ends the grants whose condition reads this input. A list that cannot be read
+    /// takes nothing away (class.md C50).
+    pub(super) fn ends_conditional_grants(&self, variables: &Variables<'_>) -> bool {
+        if self.kind == InputType::List { self.is_missing(variables) } else { self.is_bad(variables) }
+    }
+
     fn check(&self, variables: &Variables<'_>) -> Option<BadValue> {
         if variables.are_recorded() {
             return None;

@@ -187,14 +187,23 @@ impl CompiledItem<'_> {
 
 impl CompiledClass<'_> {
     /// The keys of the inputs that decide whether a namespace gets an item, an element, or an entry of a guardrail.
+    ///
+    /// A list does not count for a grant that needs its elements, because a shorter list can only end that grant. It
+    /// does count if another item would then take the place of the grant.
     pub(crate) fn deciding_keys(&self) -> BTreeSet<String> {
         let mut keys = BTreeSet::new();
         for item in self.items() {
-            let conditions = item.optional.iter().map(|element| &element.when).chain([&item.when]);
-            let is_guardrail = Rank::of(&item.gvk().group, &item.gvk().kind) == Rank::Restriction;
-            let entries = item.leaves().iter().filter(|leaf| is_guardrail && leaf.template.is_optional());
-            let inputs = conditions.flat_map(Condition::inputs).chain(entries.flat_map(|leaf| leaf.template.inputs()));
-            keys.extend(inputs.map(|input| input.key()));
+            let rank = Rank::of(&item.gvk().group, &item.gvk().kind);
+            let of_item = item.when.inputs().filter(|input| rank != Rank::Grant || !item.when.needs_elements_of(input));
+
+            let of_elements = item.optional.iter().map(|element| &element.when);
+            let of_earlier_items = item.yields_to.iter().map(|earlier| &earlier.when);
+            let of_conditions = of_elements.chain(of_earlier_items).flat_map(Condition::inputs);
+
+            let entries = item.leaves().iter().filter(|leaf| rank == Rank::Restriction && leaf.template.is_optional());
+            let of_entries = entries.flat_map(|leaf| leaf.template.inputs());
+
+            keys.extend(of_item.chain(of_conditions).chain(of_entries).map(|input| input.key()));
         }
         keys
     }
@@ -218,12 +227,16 @@ impl<'i> KeptParts<'i> {
         repeated.map(|(_, list)| list).chain([self.item.list()])
     }
 
-    /// The inputs that the object needs.
-    pub(super) fn inputs(&self) -> impl Iterator<Item = &'i Arc<Input>> {
-        let conditions = self.item.optional.iter().filter(|element| self.has(&element.place.path));
+    /// The inputs that its lists and templates need.
+    pub(super) fn content_inputs(&self) -> impl Iterator<Item = &'i Arc<Input>> {
         let of_lists = self.lists().flat_map(|list| &list.0).filter_map(|operand| operand.input());
-        let of_leaves = self.leaves().flat_map(|leaf| leaf.template.inputs());
-        of_lists.chain(of_leaves).chain(conditions.flat_map(|element| element.when.inputs()))
+        of_lists.chain(self.leaves().flat_map(|leaf| leaf.template.inputs()))
+    }
+
+    /// The inputs that the conditions of its elements read.
+    pub(super) fn condition_inputs(&self) -> impl Iterator<Item = &'i Arc<Input>> {
+        let elements = self.item.optional.iter().filter(|element| self.has(&element.place.path));
+        elements.flat_map(|element| element.when.inputs())
     }
 }
 

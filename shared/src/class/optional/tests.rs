@@ -128,7 +128,7 @@ fn c128_nothing_is_left_out_where_that_could_widen_access() {
         (CUSTOM, json!({ "spec": { "size": GPUS } }), "optional works only in"),
         (CUSTOM, json!({ "data": { "a": "{{ .Namespace.Labels.a | optional }}" } }), "only with an input"),
         (CUSTOM, json!({ "spec": [{ WHEN: "team=a" }] }), "only on guarded keys"),
-        (CUSTOM, json!({ "spec": [{ WHEN: ".Inputs.peers" }] }), "is a list"),
+        (CUSTOM, json!({ "spec": [{ WHEN: ".Inputs.peers=a" }] }), "is a list"),
         (CUSTOM, json!({ "spec": [{ WHEN: ".Inputs.mail=true && .Inputs.host" }] }), "with a comma"),
         (CUSTOM, json!({ "spec": repeated }), "inside an element that repeats"),
     ] {

@@ -108,10 +108,14 @@ impl<'a> Renderer<'a> {
     where
         'a: 'i,
     {
+        let kept_parts = item.kept(&self.today);
         let is_bad = |input: &&Input| input.is_bad(&self.today);
-        let mut bad_inputs: BTreeSet<_> = item.kept(&self.today).inputs().map(AsRef::as_ref).filter(is_bad).collect();
+        let mut bad_inputs: BTreeSet<_> = kept_parts.content_inputs().map(AsRef::as_ref).filter(is_bad).collect();
+
+        let is_open = |input: &&Input| input.leaves_condition_open(&self.today);
+        bad_inputs.extend(kept_parts.condition_inputs().map(AsRef::as_ref).filter(is_open));
         if item.applies(&self.today, self.guarded) == Holds::Undecided {
-            bad_inputs.extend(item.condition_inputs().map(AsRef::as_ref).filter(is_bad));
+            bad_inputs.extend(item.condition_inputs().map(AsRef::as_ref).filter(is_open));
         }
         bad_inputs
     }

@@ -368,7 +368,7 @@ impl<'a> ItemKeys<'a> {
         item.applies(today, renderer.guarded) == Holds::Undecided
             && item
                 .condition_inputs()
-                .any(|input| input.is_bad(today) && self.has_changed(&Operand::Input(input.clone())))
+                .any(|input| input.ends_conditional_grants(today) && self.has_changed(&Operand::Input(input.clone())))
     }
 
     /// The fields of the role or the rules of the item.
