@@ -1,6 +1,9 @@
 //! `nsclass import namespaces` on a directory, as a user runs it.
 
-use std::{fs, process::Command};
+use std::{
+    fs,
+    process::{Command, Output},
+};
 
 use serde_json::{Value, json};
 
@@ -66,4 +69,46 @@ fn c93_an_import_reads_no_secret_and_edits_no_manifest_with_variables() {
         assert!(errors.contains(refusal), "{flag}: {errors}");
     }
     assert_eq!(fs::read_to_string(&file).unwrap(), text);
+}
+
+/// Imports `teams.json`, in which three namespaces have a role binding for the group `on call`.
+fn import_teams(more: &[&str]) -> Output {
+    let mut text = String::new();
+    for team in ["a", "b", "c"] {
+        let namespace = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": team } });
+        let binding = json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
+            "metadata": { "name": "admins", "namespace": team },
+            "roleRef": { "kind": "ClusterRole", "name": "admin" }, "subjects": [{ "kind": "Group", "name": "on call" }],
+        });
+        text.extend([namespace.to_string(), binding.to_string()]);
+    }
+    let directory = tempfile::tempdir().unwrap();
+    fs::write(directory.path().join("teams.json"), text).unwrap();
+
+    let mut command = Command::new(env!("CARGO_BIN_EXE_nsclass"));
+    command.current_dir(&directory).args(["import", "namespaces", "-f", "teams.json"]).args(more).output().unwrap()
+}
+
+#[test]
+fn c93_an_import_from_files_prints_the_import_from_the_cluster_and_no_command_for_its_patches() {
+    let output = import_teams(&["-l", "!old", "--name", "team", "--shared", "Group:on call", "--applier", "argocd"]);
+
+    let [manifests, report] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    let expected = "  nsclass import namespaces --cluster -f teams.json -l '!old' --name team --shared 'Group:on call' \
+                    --applier argocd > FILE";
+    assert_eq!(report.lines().last(), Some(expected));
+    assert!(!report.contains("kubectl apply"), "{report}");
+    assert!(!manifests.contains("kubectl apply"), "{manifests}");
+}
+
+#[test]
+fn c93_a_value_of_shared_that_names_nothing_fails_the_import() {
+    let output = import_teams(&["--shared", "Group:oncall"]);
+
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert!(output.stdout.is_empty());
+    assert!(error.contains("--shared Group:oncall names no subject"), "{error}");
+    assert!(error.contains("write one of 'Group:on call'"), "{error}");
 }

@@ -192,6 +192,39 @@ async fn c93_the_class_from_a_chart_serves_a_new_team_with_one_key() -> Result<(
     admits_only(&world, "search", "red").await
 }
 
+#[tokio::test]
+async fn c60_c93_the_list_of_an_optional_role_binding_is_its_only_key() -> Result<()> {
+    let world = Stage::open("c93-list").await?;
+    let selector = create_releases(&world).await?;
+    for team in ["billing", "catalog", "search"] {
+        let binding = json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
+            "metadata": { "name": "audit", "namespace": world.name(team) },
+            "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view" },
+            "subjects": [{ "kind": "Group", "name": "auditors" }],
+        });
+        world.cp.apply_yaml(&binding.to_string()).await?;
+    }
+    let import = ["import", "namespaces", "-l", &selector, "--name", &world.name("std")];
+    let (_, output) = nsclass(world.cp, &Identity::Admin, &import).await?;
+    hand_kept::apply(&world.client(), &output).await?;
+    world.ready("search", "std").await?;
+    let set_groups = async |groups: &str| {
+        let patch = Patch::Merge(json!({ "metadata": { "annotations": { "var.nsclass.io/audit-groups": groups } } }));
+        world.namespaces().patch(&world.name("search"), &PatchParams::default(), &patch).await
+    };
+
+    // A list that cannot be read takes nothing away.
+    set_groups("- auditors").await?;
+    world.not_ready("search", "RenderFailed").await?;
+    let audit = json!(Api::<RoleBinding>::namespaced(world.client(), &world.name("search")).get("audit").await?);
+    ensure!(audit["subjects"][0]["name"] == "auditors", "{audit}");
+
+    // An empty list leaves no empty role binding behind.
+    set_groups("").await?;
+    admits_only(&world, "search", "search").await
+}
+
 /// Runs the guide's command that writes the manifests of Namespaces, for those that also match `selector`.
 fn write_manifests(world: &Stage, directory: &std::path::Path, selector: &str) -> Result<()> {
     let page = include_str!("../../../docs/reference/rare-changes.md");

@@ -8,6 +8,7 @@
 //! Items are guesses. Only the proof decides which objects the class takes over.
 
 mod class;
+mod conditions;
 mod files;
 mod groups;
 mod inputs;
@@ -17,12 +18,16 @@ mod kinds;
 mod labels;
 mod omissions;
 mod origins;
+mod outsiders;
+mod paths;
 mod patterns;
 mod peers;
 mod platform;
 mod proof;
 mod read;
 mod report;
+mod selection;
+mod sharing;
 mod stored;
 mod subjects;
 mod votes;
@@ -30,11 +35,12 @@ mod write;
 
 use std::{
     collections::{BTreeMap, HashSet},
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::ExitCode,
 };
 
 use anyhow::{Result, ensure};
+use clap::ValueEnum;
 use nsclass_shared::{
     scope::Selector,
     validity::{is_dns_subdomain, is_label_value},
@@ -43,6 +49,8 @@ use serde_json::{Value, json};
 
 use crate::{
     applier::Applier,
+    connection,
+    escape::shell,
     input,
     output::{Output, Style},
     words,
@@ -50,6 +58,9 @@ use crate::{
 use files::Files;
 use platform::Platform;
 use proof::Import;
+use sharing::Shared;
+
+const DEFAULT_NAME: &str = "imported";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -59,6 +70,9 @@ Examples:
 
   nsclass import namespaces -l stage=prod --name prod \\
     --kind configmap > move.yaml
+
+  # Give every new namespace a group that the report has listed
+  nsclass import namespaces --shared Group:on-call > move.yaml
 
   # From files, without a cluster
   nsclass import namespaces -R -f namespaces/ > move.yaml
@@ -88,8 +102,12 @@ pub(crate) struct Namespaces {
     #[arg(long = "kind", value_name = "KIND", value_delimiter = ',')]
     kinds: Vec<String>,
     /// The name of the class
-    #[arg(long, value_name = "CLASS", default_value = "imported", value_parser = words::class)]
+    #[arg(long, value_name = "CLASS", default_value = DEFAULT_NAME, value_parser = words::class)]
     name: String,
+    /// Give every new namespace this subject, peer or annotation of a service account, as the report names it. By
+    /// default, only the namespaces that have it keep it. Repeat the flag for each
+    #[arg(long, value_name = "NAME")]
+    shared: Vec<String>,
     /// The tool that must not prune the objects. By default, those that live objects name; for other files, flux and
     /// argocd
     #[arg(long = "applier", value_enum, value_name = "TOOL", value_delimiter = ',')]
@@ -97,6 +115,34 @@ pub(crate) struct Namespaces {
     /// Put the class label and the keys into the Namespace manifests in the files, instead of printing patches
     #[arg(long, requires = "files")]
     write: bool,
+}
+
+impl Namespaces {
+    fn reads_cluster(&self) -> bool {
+        self.cluster || self.files.is_empty()
+    }
+
+    /// The command for the same import from the cluster. Standard input cannot be read again.
+    fn for_cluster(&self) -> String {
+        let mut command = "nsclass import namespaces".to_owned();
+        if self.files.iter().all(|file| file != Path::new("-")) {
+            command.extend([" --cluster", &input::flags(&self.files, self.recursion)]);
+        }
+
+        let mut flags: Vec<(&str, String)> = Vec::new();
+        flags.extend(self.selector.iter().map(|selector| ("-l", selector.to_string())));
+        flags.extend(self.kinds.iter().map(|kind| ("--kind", kind.clone())));
+        if self.name != DEFAULT_NAME {
+            flags.push(("--name", self.name.clone()));
+        }
+        flags.extend(self.shared.iter().map(|name| ("--shared", name.clone())));
+        let appliers = self.appliers.iter().filter_map(ValueEnum::to_possible_value);
+        flags.extend(appliers.map(|applier| ("--applier", applier.get_name().to_owned())));
+
+        command.extend(flags.iter().map(|(flag, value)| format!(" {flag} {}", shell(value))));
+        command.extend(connection::same_cluster().iter().map(|flag| format!(" {}", shell(flag))));
+        command
+    }
 }
 
 /// Prints the class, the patches and the report.
@@ -114,11 +160,16 @@ pub(crate) fn run(command: &Namespaces, out: &mut Output) -> Result<ExitCode> {
     let files = Files::new(&documents);
     let platform = read_platform(command, &files, !documents.is_empty())?;
 
-    let import = proof::import(&platform, name)?;
+    let shared = Shared::new(&command.shared);
+    let import = proof::import(&platform, name, &shared)?;
+    shared.ensure_all_match(import.items.iter().flat_map(|item| &item.candidates))?;
     let mut patches = import.patches(name);
     ensure_plain_manifests(&files, &import)?;
 
     let mut report = report::Report::of(&platform, &import, name);
+    if !command.reads_cluster() {
+        report.cluster_command = Some(command.for_cluster());
+    }
     if let Some(input::Skipped { file, .. }) = skipped.iter().find(|skipped| files::may_change_others(skipped)) {
         let doubt =
             format!("{file} is not YAML, and may change your manifests. If it does not, import without its directory.");
@@ -145,7 +196,7 @@ pub(crate) fn run(command: &Namespaces, out: &mut Output) -> Result<ExitCode> {
 /// The selected namespaces with their objects, from the cluster or from the files.
 fn read_platform(command: &Namespaces, files: &Files<'_>, has_documents: bool) -> Result<Platform> {
     let Namespaces { name, kinds, .. } = command;
-    let is_live = command.cluster || command.files.is_empty();
+    let is_live = command.reads_cluster();
     let mut source =
         if is_live { crate::cluster::block_on(read::cluster(kinds, name))? } else { read::files(files, kinds)? };
     if is_live && has_documents {
@@ -185,8 +236,9 @@ fn print(
     if let Some(class) = class {
         out.line(class.text.trim_end())?;
     }
+    let about_patches = class::about_patches(report.cluster_command.is_none());
     for (index, patch) in patches.values().enumerate() {
-        out.line(if index == 0 { format!("---\n{}", class::about_patches()) } else { "---".to_owned() })?;
+        out.line(if index == 0 { format!("---\n{about_patches}") } else { "---".to_owned() })?;
         out.line(nsclass_manifests::edit::new_file(patch).trim_end())?;
     }
 

@@ -19,14 +19,15 @@ use nsclass_shared::{
 use serde_json::{Value, json};
 
 use super::{
+    conditions,
     groups::{groups, members},
     inputs::{MAX_INPUTS, declarations},
     item::{Item, When},
     keys::{Keys, reference},
-    labels,
-    peers::may_admit_team,
+    labels, outsiders,
     platform::{Place, Platform},
-    votes::{is_common, is_frequent},
+    sharing::Shared,
+    votes::is_frequent,
 };
 use crate::{
     applier::{Applier, apply_commands, has_options},
@@ -47,6 +48,7 @@ pub(super) struct Class {
 /// The items for these namespaces, and why frequent objects cannot be items. Objects in `wrong` are not reproduced.
 pub(super) fn items<'p>(
     platform: &Platform,
+    shared: &Shared,
     places: &[&'p Place],
     wrong: &BTreeSet<&ObjectIdentity>,
 ) -> (Vec<Item<'p>>, Vec<String>) {
@@ -67,8 +69,9 @@ pub(super) fn items<'p>(
 
         // An item that is left out must not use up the names of keys.
         let mut keys_with_item = keys.clone();
-        let item = Item::of(&kind, &name, members, selected, &mut keys_with_item);
+        let item = Item::of(&kind, &name, members, shared, &mut keys_with_item);
         let Some(mut item) = item.filter(|item| is_frequent(item.members.len(), selected)) else { continue };
+        outsiders::move_into_keys(&mut item, shared, &mut keys_with_item);
         if let Some(Finding { message, .. }) = mistake(&item, platform.is_live) {
             refused.push(format!("{}: {message}", item.title()));
             continue;
@@ -80,55 +83,17 @@ pub(super) fn items<'p>(
         }
         keys = keys_with_item;
 
-        item.when = condition(&item, &items, places, objects.len(), selected, &mut keys);
-        annotate(&mut item, &platform.appliers);
+        item.when = conditions::choose(&item, &items, places, objects.len(), selected, &mut keys);
         items.push(item);
     }
 
+    conditions::join_roles(&mut items);
+    for item in &mut items {
+        annotate(item, &platform.appliers);
+    }
     labels::share(&mut items, &mut keys);
     items.sort_by_key(|item| (item.when != When::Always, Rank::of(&item.kind.group, &item.kind.kind)));
     (items, refused)
-}
-
-/// Which namespaces get an item. Of the `selected` namespaces, `with_object` have an object of its kind and name.
-fn condition(
-    item: &Item<'_>,
-    earlier_items: &[Item<'_>],
-    places: &[&Place],
-    with_object: usize,
-    selected: usize,
-    keys: &mut Keys,
-) -> When {
-    let is_usual = if may_admit_team(&item.kind, &item.manifest) {
-        is_common(item.members.len(), selected)
-    } else {
-        item.members.len() * 2 > selected
-    };
-    let is_for_all = is_usual && is_common(with_object, selected);
-    // An exception names its object, so it cannot help a namespace that lacks an input in the name.
-    let is_covered =
-        |place: &&Place| item.members.contains_key(place.name.as_str()) || item.exception_in(place).is_some();
-    if is_for_all && places.iter().all(is_covered) {
-        return When::Always;
-    }
-
-    let is_guardrail = |item: &Item<'_>| Rank::of(&item.kind.group, &item.kind.kind) == Rank::Restriction;
-    let mut new_key = || keys.take(&[&item.name, &format!("{}-{}", item.name, item.kind.kind)]);
-    if is_for_all || (is_usual && is_guardrail(item)) {
-        return When::Unless(new_key());
-    }
-
-    // A role and its binding share a label.
-    let twin = earlier_items.iter().find(|other| {
-        matches!(other.when, When::Only(_))
-            && other.name == item.name
-            && !is_guardrail(other)
-            && other.members.keys().eq(item.members.keys())
-    });
-    match twin {
-        Some(twin) => twin.when.clone(),
-        None => When::Only(new_key()),
-    }
 }
 
 /// Why the operator or the API server would refuse an item. What an API server has stored fits its schema.
@@ -160,10 +125,18 @@ fn annotate(item: &mut Item<'_>, appliers: &BTreeSet<Applier>) {
     }
 }
 
-pub(super) fn about_patches() -> String {
+/// The comment above the patches.
+pub(super) fn about_patches(has_read_cluster: bool) -> String {
     let [first, second] = apply_commands();
+    let usage = if has_read_cluster {
+        format!("Apply them with both commands:\n#   {first}\n#   {second}")
+    } else {
+        "They were made from files, so do not apply them:\n# they can remove labels of the live Namespaces. Import from \
+         the cluster instead."
+            .to_owned()
+    };
     format!(
-        "# The Namespaces below are patches. Apply them with both commands:\n#   {first}\n#   {second}\n\
+        "# The Namespaces below are patches. {usage}\n\
          # Never commit them: pruning a second manifest deletes its namespace. For Git, use --write."
     )
 }

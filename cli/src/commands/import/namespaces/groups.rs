@@ -13,6 +13,7 @@ use super::{
     keys::Keys,
     patterns,
     platform::{Member, Place},
+    sharing::Shared,
     votes::{FEWEST_FOR_PATTERN, is_common, is_frequent, spellings, tally},
 };
 
@@ -70,7 +71,7 @@ pub(super) fn groups<'p>(places: &[&'p Place], selected: usize) -> Groups<'p> {
 fn is_one_item(pattern: &Name, parts: &Groups<'_>, selected: usize) -> bool {
     let objects: Vec<Object<'_>> = parts.values().flatten().copied().collect();
     let taken_over = |(kind, name): &Name, objects: &[Object<'_>]| {
-        let item = Item::of(kind, name, members(objects), selected, &mut Keys::default());
+        let item = Item::of(kind, name, members(objects), &Shared::default(), &mut Keys::default());
         item.map(|item| item.members.len()).filter(|count| is_frequent(*count, selected)).unwrap_or_default()
     };
 

@@ -8,7 +8,7 @@ use super::{
     keys::input_name,
     platform::Place,
     subjects::has_subjects,
-    votes::literal,
+    votes::{is_common, literal},
 };
 
 /// The most inputs of a class.
@@ -21,17 +21,8 @@ pub(super) fn declarations<'i, 'p: 'i>(
 ) -> Map<String, Value> {
     let mut all = Map::new();
     for item in items {
-        let has_peer_list = !has_subjects(&item.kind) && item.keys.iter().any(|key| key.kind == InputType::List);
         for key in &item.keys {
-            // A required input that a namespace lacks fails it, also if it does not get the item.
-            let holders = item.members.values().filter(|member| member.keys.iter().any(|(name, _)| *name == key.name));
-            // A policy with an empty list of peers still isolates, and needs none of the other keys of a peer.
-            let is_needed = key.kind == InputType::List || !has_peer_list;
-            let is_required = if key.purpose == Purpose::Origin {
-                !places.is_empty() && places.iter().all(|place| place.values.contains_key(&key.name))
-            } else {
-                is_needed && item.when == When::Always && holders.count() == places.len()
-            };
+            let is_required = is_required(item, key, places);
 
             // Several items can have the key. It is required if one of them requires it.
             let name = input_name(&key.name);
@@ -45,6 +36,27 @@ pub(super) fn declarations<'i, 'p: 'i>(
         }
     }
     all
+}
+
+/// Whether a new namespace must set a key. A required input that a namespace lacks fails it, also if it does not get the
+/// item. So every namespace must have a value, except for a list, for which the patch has an empty key.
+fn is_required(item: &Item<'_>, key: &Key, places: &[&Place]) -> bool {
+    if !item.when.is_on_by_default() {
+        return false;
+    }
+    if key.kind == InputType::List {
+        return is_common(item.holders(key), item.members.len());
+    }
+    if key.purpose == Purpose::Origin {
+        return places.iter().all(|place| place.values.contains_key(&key.name));
+    }
+
+    // A policy with an empty list of peers still isolates, and needs none of the other keys of a peer.
+    let has_peer_list = !has_subjects(&item.kind) && item.keys.iter().any(|key| key.kind == InputType::List);
+    // An empty string counts as missing (class.md C121).
+    let mut entries = item.members.values().flat_map(|member| &member.keys);
+    let is_empty_somewhere = entries.any(|(name, value)| *name == key.name && value.is_empty());
+    !has_peer_list && !is_empty_somewhere && item.holders(key) == places.len()
 }
 
 fn declaration(Key { kind, default, .. }: &Key, is_required: bool) -> Value {

@@ -17,14 +17,13 @@ use serde_json::{Value, json};
 
 use super::{
     keys::{Keys, expression, is_of_tool, reference},
+    paths::scalars,
     patterns, peers,
     platform::{Member, Place},
+    sharing::{Candidate, Shared},
     stored::{has_quantities, quantity},
     subjects,
-    votes::{
-        FEWEST_FOR_FIXED, LONGEST_VALUE, NAME, commonest, elect, is_common, literal, readable, replace_inputs,
-        spellings_of,
-    },
+    votes::{LONGEST_VALUE, NAME, commonest, elect, literal, readable, replace_inputs, spellings_of},
 };
 use crate::applier::Applier;
 
@@ -67,19 +66,14 @@ enum FallbackRule {
     /// No object.
     NoDefault,
     /// The object without this peer, which repeats for the list in the key.
-    List { even_if_equal: bool },
+    List,
 }
 
 impl FallbackRule {
-    /// `peer` is the peer of a network policy that has the field. Of the `selected` namespaces, `members` get the item.
-    fn of(kind: &GroupKind, path: &FieldPath, peer: Option<&Value>, members: usize, selected: usize) -> Self {
-        if let Some(peer) = peer
-            && peer[FOR_EACH_ANNOTATION].is_null()
-        {
-            // With at most half of the namespaces, only those with a label get the item.
-            let is_shared = members * 2 <= selected || (is_common(members, selected) && members >= FEWEST_FOR_FIXED);
-            let rules = if path.starts_with(&["spec", "egress"]) { "egress" } else { "ingress" };
-            return Self::List { even_if_equal: peers::may_be_of_team(rules, peer) && !is_shared };
+    /// `peer` is the peer of a network policy that has the field.
+    fn of(kind: &GroupKind, path: &FieldPath, peer: Option<&Value>) -> Self {
+        if peer.is_some_and(|peer| peer[FOR_EACH_ANNOTATION].is_null()) {
+            return Self::List;
         }
 
         let is_port = path.steps().contains(&Step::Key("ports".to_owned()));
@@ -99,6 +93,8 @@ pub(super) enum When {
     Only(String),
     /// Those whose label is not `false`, so that a new namespace gets a guardrail without asking.
     Unless(String),
+    /// Those that have elements in this list, so that one key gives a role binding and its subjects.
+    Filled(String),
 }
 
 impl When {
@@ -108,7 +104,13 @@ impl When {
             Self::Always => None,
             Self::Only(key) => Some(format!("{}=true", spell(key))),
             Self::Unless(key) => Some(format!("{}!=false", spell(key))),
+            Self::Filled(key) => Some(spell(key)),
         }
+    }
+
+    /// Whether a namespace without keys gets the item.
+    pub(super) fn is_on_by_default(&self) -> bool {
+        matches!(self, Self::Always | Self::Unless(_))
     }
 }
 
@@ -121,22 +123,22 @@ pub(super) struct Item<'p> {
     pub(super) members: BTreeMap<&'p str, Member<'p>>,
     pub(super) keys: Vec<Key>,
     pub(super) when: When,
+    pub(super) candidates: Vec<Candidate>,
 }
 
 impl<'p> Item<'p> {
-    /// The item for the objects with the commonest shape. `None` if there are none. `selected` counts all namespaces.
+    /// The item for the objects with the commonest shape. `None` if there are none.
     pub(super) fn of(
         kind: &GroupKind,
         name: &str,
         mut members: Vec<Member<'p>>,
-        selected: usize,
+        shared: &Shared,
         key_names: &mut Keys,
     ) -> Option<Self> {
         keep_commonest_shape(kind, &mut members);
         let mut manifest = body(kind, members.first()?.object)?;
 
-        let mut paths = Vec::new();
-        scalars(&manifest, &mut FieldPath::default(), &mut paths);
+        let mut paths = scalars(&manifest);
         // Fields that cannot vary narrow the members, so they come first.
         paths.sort_by_key(can_vary);
 
@@ -152,7 +154,7 @@ impl<'p> Item<'p> {
                 peer = None;
             }
             let peer_value = peer.as_ref().and_then(|peer| peer.find(&manifest));
-            let rule = FallbackRule::of(kind, path, peer_value, members.len(), selected);
+            let rule = FallbackRule::of(kind, path, peer_value);
 
             let new_key_index = keys.len();
             let value = template_for_field(&mut members, path, rule, |kind_of_key, default| {
@@ -166,17 +168,18 @@ impl<'p> Item<'p> {
                 keys[keys.len() - 1].name.clone()
             });
             *path.find_mut(&mut manifest)? = value?;
-            if let (FallbackRule::List { .. }, Some(peer), Some(key)) = (rule, peer, keys.get(new_key_index)) {
+            if let (FallbackRule::List, Some(peer), Some(key)) = (rule, peer, keys.get(new_key_index)) {
                 peer.find_mut(&mut manifest)?[FOR_EACH_ANNOTATION] = json!(reference(&key.name));
             }
         }
 
+        let mut candidates = Vec::new();
         if subjects::has_subjects(kind) {
-            manifest["subjects"] = subjects::elements(&mut members, |what| {
+            (manifest["subjects"], candidates) = subjects::elements(&mut members, shared, |what, default| {
                 keys.push(Key {
                     name: key_names.take(&[&format!("{name}-{what}")]),
                     kind: InputType::List,
-                    default: None,
+                    default,
                     purpose: Purpose::Field,
                 });
                 keys[keys.len() - 1].name.clone()
@@ -191,12 +194,25 @@ impl<'p> Item<'p> {
         keys.extend(keys_of_patterns(&mut members, &manifest));
 
         let members = members.into_iter().map(|member| (member.namespace, member)).collect();
-        Some(Self { kind: kind.clone(), name: name.to_owned(), manifest, members, keys, when: When::Always })
+        Some(Self {
+            kind: kind.clone(),
+            name: name.to_owned(),
+            manifest,
+            members,
+            keys,
+            when: When::Always,
+            candidates,
+        })
     }
 
     /// `Kind name`, for people.
     pub(super) fn title(&self) -> String {
         format!("{} {}", self.kind.kind, readable(&self.name))
+    }
+
+    /// How many of its members set this key.
+    pub(super) fn holders(&self, key: &Key) -> usize {
+        self.members.values().filter(|member| member.keys.iter().any(|(name, _)| *name == key.name)).count()
     }
 
     /// The name of its object in a namespace. `None` if the namespace lacks an input that the name has.
@@ -279,19 +295,6 @@ pub(super) fn shape(value: &Value) -> Value {
     }
 }
 
-fn scalars(value: &Value, path: &mut FieldPath, paths: &mut Vec<FieldPath>) {
-    let mut visit = |step: Step, inner: &Value| {
-        path.push(step);
-        scalars(inner, path, paths);
-        path.pop();
-    };
-    match value {
-        Value::Object(fields) => fields.iter().for_each(|(key, inner)| visit(Step::Key(key.clone()), inner)),
-        Value::Array(items) => items.iter().enumerate().for_each(|(at, inner)| visit(Step::Index(at), inner)),
-        _ => paths.push(path.clone()),
-    }
-}
-
 fn can_vary(path: &FieldPath) -> bool {
     let is_one_of = |step: &Step, words: &[&str]| matches!(step, Step::Key(key) if words.contains(&key.as_str()));
     match path.steps() {
@@ -347,9 +350,8 @@ fn template_for_field(
     let is_role = path.matches(&["roleRef", "name"]);
     // A default cannot have a variable, and a role gets none. Then every namespace would need the key for a few.
     let is_for_few = (is_role || usual_template.contains(NAME)) && unusual_count * 10 <= members.len();
-    let is_fixed = unusual_count == 0 && rule != FallbackRule::List { even_if_equal: true };
     let is_too_long = |member: &Member<'_>| text(value_of(member)).len() > LONGEST_VALUE;
-    if is_fixed || is_for_few || !can_vary(path) || members.iter().any(is_too_long) {
+    if unusual_count == 0 || is_for_few || !can_vary(path) || members.iter().any(is_too_long) {
         members.retain(is_usual);
         return Some(usual_value);
     }
@@ -361,7 +363,7 @@ fn template_for_field(
     let has_default = rule == FallbackRule::Default && (count > 1 || is_quantity);
     let default = has_default.then_some(commonest_text);
     let (kind, cast) = match usual_value {
-        _ if matches!(rule, FallbackRule::List { .. }) => (InputType::List, ""),
+        _ if rule == FallbackRule::List => (InputType::List, ""),
         _ if is_quantity => (InputType::Quantity, ""),
         Value::Number(_) => (InputType::Integer, " | int"),
         Value::Bool(_) => (InputType::Boolean, " | bool"),

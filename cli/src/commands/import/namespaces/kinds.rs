@@ -14,6 +14,7 @@ use super::{
     item::{Item, shape},
     keys::Keys,
     platform::Place,
+    sharing::Shared,
     stored::has_quantities,
     votes::{commonest, is_frequent, tally},
 };
@@ -70,7 +71,7 @@ fn profiles<'p>(places: &[&'p Place], selected: usize) -> BTreeMap<&'p str, Prof
             continue;
         }
         let next_index = indexes.len();
-        let index = *indexes.entry((essence(&kind, &objects, selected), kind)).or_insert(next_index);
+        let index = *indexes.entry((essence(&kind, &objects), kind)).or_insert(next_index);
 
         let shapes = objects.iter().filter_map(|(place, _, object)| {
             let mut body = content((*object)?);
@@ -89,8 +90,8 @@ fn profiles<'p>(places: &[&'p Place], selected: usize) -> BTreeMap<&'p str, Prof
 
 /// What tells the item for these objects from others of its kind. Its name, its subjects and its amounts do not: they
 /// differ between teams that have the same kind of namespace.
-fn essence(kind: &GroupKind, objects: &[Object<'_>], selected: usize) -> Option<String> {
-    let item = Item::of(kind, "", members(objects), selected, &mut Keys::default())?;
+fn essence(kind: &GroupKind, objects: &[Object<'_>]) -> Option<String> {
+    let item = Item::of(kind, "", members(objects), &Shared::default(), &mut Keys::default())?;
     if has_quantities(&item.manifest) {
         return None;
     }

@@ -41,6 +41,8 @@ type TrackingMarks = BTreeMap<String, BTreeSet<(&'static str, String)>>;
 /// Everything that the import works on.
 pub(super) struct Platform {
     pub(super) places: Vec<Place>,
+    /// The selector that has chosen them.
+    pub(super) selector: Selector,
     /// The labels and annotations of their Namespaces that can become inputs.
     pub(super) origins: Origins,
     /// The selected namespaces that cannot get the class, grouped by the reason, such as "being deleted".
@@ -120,7 +122,8 @@ impl Platform {
         }
 
         let places = places.into_values().collect();
-        Ok(Self { places, origins, left_out, manifests, homeless, appliers, assumed, is_live })
+        let selector = selector.clone();
+        Ok(Self { places, selector, origins, left_out, manifests, homeless, appliers, assumed, is_live })
     }
 
     /// Replaces the tools that were found with the tools that the user has named.

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Result, ensure};
 use kube::ResourceExt;
 use nsclass_shared::{
+    api::InputType,
     class::copy::Sources,
     config::Config,
     identity::{Gvk, ObjectIdentity},
@@ -18,8 +19,10 @@ use serde_json::{Value, json};
 
 use super::{
     class::{self, Class},
-    item::{Item, Purpose, When},
+    item::{Item, Key, Purpose, When},
+    keys::input_name,
     platform::{Place, Platform},
+    sharing::Shared,
     stored::is_unchanged,
 };
 use crate::{
@@ -42,7 +45,7 @@ pub(super) struct Import<'p> {
 
 /// Guesses a class, and guesses again without the objects and namespaces that it does not reproduce. The loop ends,
 /// because every repetition leaves out at least one more of them.
-pub(super) fn import<'p>(platform: &'p Platform, name: &str) -> Result<Import<'p>> {
+pub(super) fn import<'p>(platform: &'p Platform, name: &str, shared: &Shared) -> Result<Import<'p>> {
     let environment = Environment {
         roles: KnownRoles::default(),
         settings: Config::default().settings()?,
@@ -55,7 +58,7 @@ pub(super) fn import<'p>(platform: &'p Platform, name: &str) -> Result<Import<'p
     let mut places: Vec<&Place> = platform.places.iter().filter(|place| !place.objects.is_empty()).collect();
     let mut wrong_objects = BTreeSet::new();
     loop {
-        let (items, refused) = class::items(platform, &places, &wrong_objects);
+        let (items, refused) = class::items(platform, shared, &places, &wrong_objects);
         let import = Import { class: Class::new(name, &items, &places)?, items, places, refused };
         if import.items.is_empty() {
             return Ok(Import { places: Vec::new(), ..import });
@@ -96,6 +99,11 @@ impl<'p> Import<'p> {
         self.items.iter().filter(|item| item.when == When::Always && !item.members.contains_key(place.name.as_str()))
     }
 
+    /// Whether each namespace must have this key.
+    pub(super) fn requires(&self, key: &Key) -> bool {
+        self.class.object["spec"]["inputs"][input_name(&key.name)]["required"] == true
+    }
+
     /// The patch for each Namespace. The class label never comes without the keys, because a missing list has no
     /// subjects.
     pub(super) fn patches(&self, class: &str) -> BTreeMap<String, Value> {
@@ -111,6 +119,10 @@ impl<'p> Import<'p> {
                 (When::Only(key), Some(_)) => metadata["labels"][key] = json!("true"),
                 (When::Unless(key), None) => metadata["labels"][key] = json!("false"),
                 _ => {}
+            }
+            // A namespace that lacks a required list has an empty one.
+            for key in item.keys.iter().filter(|key| key.kind == InputType::List && self.requires(key)) {
+                metadata["annotations"][&key.name] = json!("");
             }
             for (key, value) in member.iter().flat_map(|member| &member.keys) {
                 metadata["annotations"][key] = json!(value);

@@ -13,16 +13,20 @@ use nsclass_shared::{
     text::{counted, few, first_few},
 };
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{
-    item::{Item, When},
+    item::{Item, Key, When},
+    keys::reference,
     kinds::{Kind, kinds},
     omissions,
     peers::admits_outsider,
     platform::{Member, Place, Platform},
     proof::Import,
     read::USUAL,
+    selection::{Narrowing, narrowing},
+    sharing::Candidate,
+    subjects::names_in,
     votes::{readable, tally},
 };
 use crate::{
@@ -46,10 +50,13 @@ pub(super) struct Report {
     without_exception: usize,
     /// The objects in the selected namespaces that stay outside the class, the commonest kind first.
     not_taken_over: Vec<Remainder>,
+    /// What most namespaces have, and a new one gets only with `--shared`.
+    candidates: Vec<Unshared>,
     items: Vec<Common>,
     keys: Vec<Varying>,
     outliers: Vec<Outlier>,
     kinds: Vec<Kind>,
+    narrowing: Option<Narrowing>,
     /// The namespaces that do not get the class, by reason.
     left_out: BTreeMap<&'static str, Vec<String>>,
     /// The documents of objects that the class takes over.
@@ -62,6 +69,17 @@ pub(super) struct Report {
     adds_options: bool,
     /// The files that `--write` has changed.
     pub(super) written: Option<Vec<String>>,
+    /// The same import from the cluster, if this one has read only files.
+    #[serde(skip)]
+    pub(super) cluster_command: Option<String>,
+}
+
+#[derive(Serialize)]
+struct Unshared {
+    /// The value for `--shared`.
+    name: String,
+    /// The items that have it.
+    objects: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -78,10 +96,13 @@ struct Common {
     when: Option<String>,
     /// The subjects of a role binding that a namespace gets without setting a key.
     subjects: Vec<String>,
+    /// Whether its condition tests a list.
+    #[serde(skip)]
+    is_for_list: bool,
     /// Whether a namespace without a key gets peers outside of it.
     #[serde(skip)]
     has_peers: bool,
-    /// Whether it fails in a namespace without keys.
+    /// Whether it fails in a namespace without keys, or lacks its subjects or peers there.
     #[serde(skip)]
     needs_key: bool,
 }
@@ -92,6 +113,7 @@ struct Varying {
     /// The first item that reads the key.
     object: String,
     default: Option<String>,
+    required: bool,
     /// How many namespaces set which value.
     values: BTreeMap<String, usize>,
 }
@@ -143,10 +165,12 @@ impl Report {
             namespaces: places.len(),
             without_exception: places.iter().filter(|place| import.exceptions(place).next().is_none()).count(),
             not_taken_over: not_taken_over(platform, import),
+            candidates: unshared(items, platform.places.len()),
             items: items.iter().map(common).collect(),
-            keys: varying(items),
+            keys: varying(import),
             outliers: outliers(platform, import),
             kinds: kinds(&platform.places),
+            narrowing: narrowing(platform, items),
             left_out,
             removable_files: &files(&can_leave) - &files(&must_stay),
             can_leave,
@@ -154,6 +178,7 @@ impl Report {
             notes: notes(platform, import, &handover),
             adds_options: handover.adds_options(),
             written: None,
+            cluster_command: None,
         }
     }
 
@@ -181,6 +206,7 @@ impl Report {
             let kinds: Vec<String> = self.not_taken_over.iter().map(Remainder::text).collect();
             lines.push(one_line(&format!("Not taken over: {}.", kinds.join(", "))));
         }
+        lines.extend(self.about_candidates(out));
 
         let mut section = |title: &str, entries: Vec<String>| {
             if entries.is_empty() {
@@ -194,9 +220,13 @@ impl Report {
             }
         };
 
-        let common = |Common { object, namespaces, when, .. }: &Common| {
-            let by_label = if when.is_some() { ", by a label" } else { "" };
-            format!("{object}: {}{by_label}", counted(namespaces, "namespace"))
+        let common = |Common { object, namespaces, when, is_for_list, .. }: &Common| {
+            let chosen_by = match when {
+                Some(_) if *is_for_list => ", by a list",
+                Some(_) => ", by a label",
+                None => "",
+            };
+            format!("{object}: {}{chosen_by}", counted(namespaces, "namespace"))
         };
         section("Common", self.items.iter().map(common).collect());
         section(
@@ -213,6 +243,7 @@ impl Report {
             format!("Left out: {} {reason}: {}", counted(names.len(), "namespace"), first_few(names, ", "))
         });
         lines.extend(left_out.map(|line| short(&line)));
+        lines.extend(self.required_keys());
         lines.extend(self.for_new_namespaces().chain(self.notes.iter().cloned()).map(|note| one_line(&note)));
         lines.extend(self.advice());
         if self.namespaces > 0 {
@@ -238,6 +269,30 @@ impl Report {
         )
     }
 
+    /// The candidates with the flags that name them. These lines are never cut.
+    fn about_candidates(&self, out: &Output) -> Vec<String> {
+        if self.candidates.is_empty() {
+            return Vec::new();
+        }
+
+        let mut lines =
+            vec![out.paint_error(Style::Strong, "Most namespaces have these, but a new one does not get them")];
+        let mut flags = Vec::new();
+        for Unshared { name, objects } in &self.candidates {
+            lines.push(one_line(&format!("  {name} in {}", objects.join(", "))));
+            flags.push(format!("--shared {}", shell(name)));
+        }
+        lines
+            .push("Import again with the flags for those that belong to the platform, and not to one team:".to_owned());
+        lines.push(format!("  {}", flags.join(" ")));
+        lines
+    }
+
+    fn required_keys(&self) -> Option<String> {
+        let keys: Vec<&str> = self.keys.iter().filter(|key| key.required).map(|key| key.key.as_str()).collect();
+        (!keys.is_empty()).then(|| format!("Every new namespace must set {}.", keys.join(", ")))
+    }
+
     /// Who gets access without a key, and the labels that choose items. These lines are never cut.
     fn for_new_namespaces(&self) -> impl Iterator<Item = String> {
         self.items.iter().filter_map(|Common { object, when, subjects, has_peers, needs_key, .. }| {
@@ -258,6 +313,16 @@ impl Report {
     }
 
     fn advice(&self) -> Option<String> {
+        if let Some(Narrowing { without, selector }) = &self.narrowing {
+            return Some(format!(
+                "Every item has a condition, because none of the common objects is in {}: {}.\n\
+                 To import only the others, use the selector -l {}",
+                counted(without.len(), "namespace"),
+                first_few(without, ", "),
+                shell(selector)
+            ));
+        }
+
         let kind = |Kind { namespaces, selector }: &Kind| match selector {
             Some(selector) => format!("-l {} ({})", shell(selector), namespaces.len()),
             None => format!("{} like {}", namespaces.len(), namespaces[0]),
@@ -290,6 +355,16 @@ impl Report {
         }
         if let Some(files) = &self.written {
             lines.push(format!("Wrote the keys into {}.", counted(files.len(), "file")));
+        }
+
+        if has_patches && let Some(command) = &self.cluster_command {
+            lines.extend([
+                "Do not apply these patches. They were made from files, and can remove labels of the live Namespaces."
+                    .to_owned(),
+                "Next, import from the cluster. If the Namespaces are in Git, use --write on their files.".to_owned(),
+                format!("  {command} > FILE"),
+            ]);
+            return lines;
         }
 
         lines.push("Next, with the output in FILE and the operator installed:".to_owned());
@@ -391,7 +466,6 @@ fn notes(platform: &Platform, import: &Import<'_>, handover: &Handover) -> Vec<S
     let Import { items, places, .. } = import;
     let mut notes: Vec<String> = import.refused.iter().map(|why| format!("No item for {why}")).collect();
     notes.extend(omissions::copied_keys(&platform.origins, items));
-    notes.extend(omissions::subjects_and_peers(items));
     notes.extend(omissions::labels(places));
     if platform.homeless > 0 {
         let homeless = counted(platform.homeless, "object");
@@ -405,22 +479,51 @@ fn notes(platform: &Platform, import: &Import<'_>, handover: &Handover) -> Vec<S
     notes
 }
 
+/// The candidates that `--shared` does not name, in the items that most of the `selected` namespaces have.
+fn unshared(items: &[Item<'_>], selected: usize) -> Vec<Unshared> {
+    let mut objects_by_name: BTreeMap<&String, BTreeSet<String>> = BTreeMap::new();
+    for item in items.iter().filter(|item| item.members.len() * 2 > selected) {
+        for candidate in item.candidates.iter().filter(|candidate| !candidate.is_shared()) {
+            objects_by_name.entry(&candidate.name).or_default().insert(item.title());
+        }
+    }
+
+    let entries = objects_by_name.into_iter();
+    entries.map(|(name, objects)| Unshared { name: name.clone(), objects: Vec::from_iter(objects) }).collect()
+}
+
 fn common(item: &Item<'_>) -> Common {
-    let subject = |subject: &Value| {
-        let [kind, name] = ["kind", "name"].map(|field| subject[field].as_str().unwrap_or_default());
-        let home = subject["namespace"].as_str().map(|home| format!("{home}/")).unwrap_or_default();
-        readable(&format!("{kind} {home}{name}"))
+    let has_shared_peer = Rank::is_network_policy(&item.kind) && item.candidates.iter().any(Candidate::is_shared);
+    // No input of an item with a switch is required, so only the report can say that its lists matter.
+    let is_needed = |key: &Key| {
+        let is_usual_list = matches!(item.when, When::Only(_)) && item.holders(key) == item.members.len();
+        key.default.is_none() && (key.kind != InputType::List || is_usual_list)
     };
-    let subjects = item.manifest["subjects"].as_array().into_iter().flatten();
-    let subjects = subjects.filter(|subject| subject[FOR_EACH_ANNOTATION].is_null()).map(subject).collect();
+
     Common {
         object: item.title(),
         namespaces: item.members.len(),
         when: item.when.condition(str::to_owned),
-        subjects,
-        has_peers: item.manifest["subjects"].is_null() && admits_outsider(&item.kind, &item.manifest),
-        needs_key: item.keys.iter().any(|key| key.default.is_none() && key.kind != InputType::List),
+        subjects: subjects_without_keys(item),
+        is_for_list: matches!(item.when, When::Filled(_)),
+        has_peers: has_shared_peer || admits_outsider(&item.kind, &item.manifest),
+        needs_key: item.keys.iter().any(is_needed),
     }
+}
+
+/// The subjects that are written into a role binding, and those in the defaults of its lists.
+fn subjects_without_keys(item: &Item<'_>) -> Vec<String> {
+    let mut subjects = Vec::new();
+    for subject in item.manifest["subjects"].as_array().into_iter().flatten() {
+        let [kind, name] = ["kind", "name"].map(|field| subject[field].as_str().unwrap_or_default());
+        let home = subject["namespace"].as_str().map(|home| format!("{home}/")).unwrap_or_default();
+        let names = match item.keys.iter().find(|key| subject[FOR_EACH_ANNOTATION] == reference(&key.name)) {
+            Some(list) => list.default.as_deref().map(names_in).unwrap_or_default(),
+            None => vec![name.to_owned()],
+        };
+        subjects.extend(names.iter().map(|name| readable(&format!("{kind} {home}{name}"))));
+    }
+    subjects
 }
 
 fn handover(platform: &Platform, import: &Import<'_>) -> Handover {
@@ -444,7 +547,8 @@ fn handover(platform: &Platform, import: &Import<'_>) -> Handover {
 }
 
 /// Each key once, although several items can read it.
-fn varying(items: &[Item<'_>]) -> Vec<Varying> {
+fn varying(import: &Import<'_>) -> Vec<Varying> {
+    let items = &import.items;
     let mut values: BTreeMap<&String, BTreeMap<&str, &String>> = BTreeMap::new();
     for member in items.iter().flat_map(|item| item.members.values()) {
         for (key, value) in &member.keys {
@@ -461,6 +565,7 @@ fn varying(items: &[Item<'_>]) -> Vec<Varying> {
                     key: key.name.clone(),
                     object: item.title(),
                     default: key.default.clone(),
+                    required: import.requires(key),
                     values,
                 });
             }

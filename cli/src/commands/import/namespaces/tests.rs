@@ -1,4 +1,5 @@
 mod charts;
+mod new_namespaces;
 
 use std::fmt::Write;
 
@@ -56,13 +57,22 @@ struct Imported {
 }
 
 fn import(objects: &[Value]) -> Imported {
+    import_sharing(objects, &[])
+}
+
+/// The import with these values of `--shared`.
+fn import_sharing(objects: &[Value], names: &[&str]) -> Imported {
     let text = objects.iter().fold(String::new(), |text, object| text + &object.to_string());
     let documents = input::parse("all.json", &text).unwrap();
-    let kinds = Vec::from_iter(objects.iter().any(|object| object["kind"] == "Service").then(|| "service".to_owned()));
+    let is_present = |kind: &&str| objects.iter().any(|object| object["kind"] == *kind);
+    let kinds: Vec<String> =
+        ["Service", "CiliumNetworkPolicy"].into_iter().filter(is_present).map(str::to_lowercase).collect();
     let source = read::files(&Files::new(&documents), &kinds).unwrap();
     let mut platform = Platform::new(source, &Selector::default(), "team").unwrap();
     platform.choose(&[Applier::Flux]);
-    let import = proof::import(&platform, "team").unwrap();
+    let shared = Shared::new(&names.iter().map(ToString::to_string).collect::<Vec<_>>());
+    let import = proof::import(&platform, "team", &shared).unwrap();
+    shared.ensure_all_match(import.items.iter().flat_map(|item| &item.candidates)).unwrap();
     let report = report::Report::of(&platform, &import, "team");
     let text = report.text(true, &Output::stdout(Color::Never));
     let patches = import.patches("team");
@@ -105,7 +115,8 @@ fn teams() -> Vec<Value> {
 
 #[test]
 fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
-    let Imported { class, patches, report, text, .. } = import(&teams());
+    let shared = ["Group:on-call", "from:namespaceSelector(kubernetes.io/metadata.name=ingress)"];
+    let Imported { class, patches, report, text, .. } = import_sharing(&teams(), &shared);
     insta::assert_snapshot!(class, @r#"
     apiVersion: nsclass.io/v1alpha1
     kind: NamespaceClass
@@ -115,7 +126,7 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
       # The objects stay when a namespace leaves the class. When you have moved for good, set Refuse above and Delete here.
       onDelete: Orphan
       inputs:
-        admin-groups: { type: list }
+        admin-groups: { type: list, required: true }
         admin-users: { type: list }
         deployer: { type: boolean, default: false }
         quota-requests-cpu: { type: quantity, default: 1000m }
@@ -158,7 +169,7 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
     {"admin-groups":"team-0"}
     {"admin-groups":"team-1","quota-requests-cpu":"4"}
     {"admin-groups":"[\"z\",\"cn=a,ou=b\"]","admin-users":"ann"}
-    {"nsclass.io/except":"RoleBinding/t4-admin"}
+    {"nsclass.io/except":"RoleBinding/t4-admin","admin-groups":""}
     {"nsclass.io/except":"NetworkPolicy/allow-ingress","admin-groups":"team-5"}
     {"nsclass.io/except":"ResourceQuota/compute","admin-groups":"team-6"}
     "#);
@@ -181,6 +192,7 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
       1 namespace has a different RoleBinding NAMESPACE-admin: t4
     Left out: 1 namespace reserved: kube-system
     Left out: 1 namespace with a class label: moved
+    Every new namespace must set var.nsclass.io/admin-groups.
     Every new namespace gets NetworkPolicy allow-ingress, which allows traffic with peers outside of it.
     Every new namespace gets RoleBinding NAMESPACE-admin for Group on-call.
     A namespace with var.nsclass.io/deployer=true gets RoleBinding deployer for ServiceAccount NAMESPACE/ci.
@@ -490,7 +502,7 @@ fn c93_a_new_namespace_admits_nobody_of_one_team() {
 }
 
 #[test]
-fn c93_few_namespaces_give_a_new_one_their_egress_to_dns_and_no_other_peer() {
+fn c93_a_new_namespace_gets_the_egress_to_dns_and_no_other_peer() {
     let named = |name: &str| json!({ "matchLabels": { "kubernetes.io/metadata.name": name } });
     let one_of =
         |names: [&str; 2]| json!({ "matchExpressions": [{ "key": "name", "operator": "In", "values": names }] });
@@ -512,13 +524,13 @@ fn c93_few_namespaces_give_a_new_one_their_egress_to_dns_and_no_other_peer() {
             );
             let Imported { class, object, text, .. } = import(&all);
             assert_eq!(for_new_namespace(&object).contains("k8s-app"), stays, "{class}");
-            assert_eq!(text.contains("a pilot team would reach every later namespace"), !stays, "{text}");
+            assert_eq!(text.contains("--shared"), !stays, "{text}");
         }
     }
 }
 
 #[test]
-fn c93_the_report_names_the_shared_subjects_and_labels_that_a_new_namespace_lacks() {
+fn c93_the_report_names_the_subjects_and_labels_that_a_new_namespace_lacks() {
     let mut all = Vec::new();
     for name in ["a", "b", "c"] {
         let labels = json!({
@@ -529,7 +541,7 @@ fn c93_the_report_names_the_shared_subjects_and_labels_that_a_new_namespace_lack
         all.extend([namespace(name, &labels), binding(name, "admins", "admin", &[&own, "Group on-call"])]);
     }
     let text = import(&all).text;
-    assert!(text.contains("Shared, but left in an input: on-call (in admins-groups). "), "{text}");
+    assert!(text.contains("  Group:on-call in RoleBinding admins\n"), "{text}");
     assert!(text.contains("the class lacks: pod-security.kubernetes.io/enforce=restricted, mesh=on. "), "{text}");
 }
 

@@ -8,12 +8,11 @@ pub(super) const NAME: &str = "{{ .Namespace.Name }}";
 /// How an input begins in a template.
 pub(super) const INPUT_START: &str = "{{ .Inputs.";
 
+/// The element of a list in a template.
+pub(super) const ELEMENT: &str = "{{ .Item }}";
+
 /// The longest value of a key.
 pub(super) const LONGEST_VALUE: usize = 1024;
-
-/// With fewer namespaces, a subject or a peer that all of them have is probably their team. A new namespace must not
-/// get it.
-pub(super) const FEWEST_FOR_FIXED: usize = 4;
 
 /// With fewer namespaces, a text can have the value of a label by chance.
 pub(super) const FEWEST_FOR_PATTERN: usize = 4;
@@ -47,6 +46,11 @@ pub(super) fn literal(text: &str) -> String {
     text.replace("{{", r#"{{ "{{" }}"#)
 }
 
+/// Whether a template gives the same text in every namespace.
+pub(super) fn is_constant(template: &str) -> bool {
+    ![NAME, INPUT_START, ELEMENT].iter().any(|variable| template.contains(variable))
+}
+
 /// The template with each input replaced. `None` if `value_of` has nothing for the name of an input.
 pub(super) fn replace_inputs(template: &str, value_of: impl Fn(&str) -> Option<String>) -> Option<String> {
     let mut parts = template.split(INPUT_START);
@@ -60,7 +64,7 @@ pub(super) fn replace_inputs(template: &str, value_of: impl Fn(&str) -> Option<S
 
 /// A template for people, with its variables in capitals: `NAMESPACE-admin` or `TEAM-editors`.
 pub(super) fn readable(template: &str) -> String {
-    let template = template.replace(NAME, "NAMESPACE");
+    let template = template.replace(NAME, "NAMESPACE").replace(ELEMENT, "ITEM");
     replace_inputs(&template, |input| Some(input.to_uppercase().replace('-', "_"))).unwrap_or(template)
 }
 

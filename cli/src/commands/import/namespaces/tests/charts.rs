@@ -34,7 +34,7 @@ fn annotations<'i>(imported: &'i Imported, namespace: &str) -> &'i Value {
 
 #[test]
 fn c93_a_label_of_the_namespaces_is_one_input_for_names_subjects_peers_and_labels() {
-    let imported = import(&releases(4, |index, name, team| {
+    let all = releases(4, |index, name, team| {
         let mut subjects = vec![format!("Group {team}-devs"), "Group on-call".to_owned()];
         subjects.extend((index == 0).then(|| "User ann".to_owned()));
         let subjects: Vec<&str> = subjects.iter().map(String::as_str).collect();
@@ -42,7 +42,9 @@ fn c93_a_label_of_the_namespaces_is_one_input_for_names_subjects_peers_and_label
             binding(name, &format!("{team}-editors"), "edit", &subjects),
             with_labels(policy(name, "from-tools", &format!("{team}-tools")), &json!({ "owner": team })),
         ]
-    }));
+    });
+
+    let imported = import_sharing(&all, &["Group:on-call"]);
 
     let spec = &imported.object["spec"];
     assert_eq!(
@@ -162,7 +164,8 @@ fn c93_a_name_that_most_namespaces_have_is_no_pattern() {
         }
     }
 
-    let Imported { class, report, .. } = import(&all);
+    let Imported { class, report, .. } =
+        import_sharing(&all, &["from:namespaceSelector(kubernetes.io/metadata.name=gateway)"]);
 
     assert!(!class.contains("Inputs"), "{class}");
     assert_eq!(report["notTakenOver"], json!([]));
