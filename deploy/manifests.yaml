@@ -1764,11 +1764,14 @@ spec:
                 default: Refuse
                 description: What to do if an object with the name of an item already
                   exists and is not from this class. `Refuse` leaves it unchanged
-                  and reports `NotOwned`; the other items are still applied. `Adopt`
-                  takes it over, unless it belongs to another namespace or another
-                  instance of the operator.
+                  and reports `NotOwned`; the other items are still applied. `IfEqual`
+                  takes it over only if that changes none of its fields, and later
+                  releases it instead of deleting it, unless it is a guardrail, a
+                  grant or a copy. `Adopt` overwrites it. An object of another namespace
+                  or another instance of the operator is never taken over.
                 enum:
                 - Refuse
+                - IfEqual
                 - Adopt
                 type: string
               claims:
@@ -1859,6 +1862,7 @@ spec:
                       x-kubernetes-list-type: atomic
                     required:
                       description: Whether each namespace must have the key. A required
+                        string must not be empty, and a required list can be. A required
                         input cannot have a default.
                       type: boolean
                     type:
@@ -3641,8 +3645,8 @@ spec:
   - expression: (variables.changedLabels + variables.changedAnnotations).filter(k,
       k.startsWith('claims.nsclass.io/') || k in ['nsclass.io/budget', 'nsclass.io/home',
       'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys',
-      'nsclass.io/kept', 'nsclass.io/known-ttls', 'nsclass.io/usage'] || ((k == 'nsclass.io/suspend'
-      || k in variables.scopeLabels) && variables.isOfClaims))
+      'nsclass.io/kept', 'nsclass.io/known-ttls', 'nsclass.io/known-uid', 'nsclass.io/usage']
+      || ((k == 'nsclass.io/suspend' || k in variables.scopeLabels) && variables.isOfClaims))
     name: ofClaims
   - expression: variables.annotations[?'nsclass.io/budget'].orValue('').split(',',
       33).map(it, it.split('=', 3).map(part, part.trim()))

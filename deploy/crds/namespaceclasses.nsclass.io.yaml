@@ -74,12 +74,15 @@ spec:
                 description: >-
                   What to do if an object with the name of an item already exists and is not from
                   this class. `Refuse` leaves it unchanged and reports `NotOwned`; the other items
-                  are still applied. `Adopt` takes it over, unless it belongs to another namespace
-                  or another instance of the operator.
+                  are still applied. `IfEqual` takes it over only if that changes none of its
+                  fields, and later releases it instead of deleting it, unless it is a guardrail, a
+                  grant or a copy. `Adopt` overwrites it. An object of another namespace or another
+                  instance of the operator is never taken over.
                 type: string
                 default: Refuse
                 enum:
                 - Refuse
+                - IfEqual
                 - Adopt
               claims:
                 description: >-
@@ -182,8 +185,8 @@ spec:
                         x-kubernetes-int-or-string: true
                     required:
                       description: >-
-                        Whether each namespace must have the key. A required input cannot have a
-                        default.
+                        Whether each namespace must have the key. A required string must not be empty,
+                        and a required list can be. A required input cannot have a default.
                       type: boolean
                 maxProperties: 100
               namespaceMetadata:

@@ -1,7 +1,7 @@
 //! Decides which namespaces get an item, and so whether a new namespace gets it.
 //!
-//! The **members** of an item are the existing objects that it should reproduce. A **place** is a namespace that can get
-//! the new class, with its objects.
+//! The **members** of an item are the existing objects that it should reproduce. A **place** is a namespace that can
+//! get the new class, with its objects.
 
 use nsclass_shared::{
     api::InputType,

@@ -38,8 +38,8 @@ pub(super) fn declarations<'i, 'p: 'i>(
     all
 }
 
-/// Whether a new namespace must set a key. A required input that a namespace lacks fails it, also if it does not get the
-/// item. So every namespace must have a value, except for a list, for which the patch has an empty key.
+/// Whether a new namespace must set a key. A required input that a namespace lacks fails it, also if it does not get
+/// the item. So every namespace must have a value, except for a list, for which the patch has an empty key.
 fn is_required(item: &Item<'_>, key: &Key, places: &[&Place]) -> bool {
     if !item.when.is_on_by_default() {
         return false;

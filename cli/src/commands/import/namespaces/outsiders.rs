@@ -1,6 +1,6 @@
 //! Keeps the peers and the cloud identities of the imported namespaces from new ones, unless `--shared` names them.
 //!
-//! An **outsider** is a peer of a network policy that can belong to a team, or an annotation of a ServiceAccount. The
+//! An **outsider** is a peer of a network policy that can belong to a team, or an annotation of a service account. The
 //! **members** of an item are the objects that it should reproduce. `subjects.rs` does the same for role bindings.
 
 use nsclass_shared::{api::InputType, class::path::FieldPath, names::FOR_EACH_ANNOTATION};

@@ -1,7 +1,7 @@
 //! What the admin has said with `--shared`: whom every new namespace should admit.
 //!
 //! No count of namespaces can tell the group of a platform from that of one team. So a subject, a peer or an annotation
-//! of a ServiceAccount that the objects of an item have in common is only a **candidate**, until the admin names it.
+//! of a service account that the objects of an item have in common is only a **candidate**, until the admin names it.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ const MAX_NAMED: usize = 10;
 #[derive(Default)]
 pub(super) struct Shared(BTreeSet<String>);
 
-/// A subject, a peer or an annotation of a ServiceAccount that nine tenths of the objects of an item have.
+/// A subject, a peer or an annotation of a service account that nine tenths of the objects of an item have.
 pub(super) struct Candidate {
     /// The value of `--shared` that names it, such as `Group:on-call`.
     pub(super) name: String,

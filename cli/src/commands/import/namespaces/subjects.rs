@@ -1,9 +1,9 @@
 //! Guesses the `subjects` of an item: those that belong in the class, and lists for the others.
 //!
 //! - The **members** are the role bindings that the item should reproduce, one in each namespace.
-//! - A **fixed** subject is in all members, and is written into the item. It is the namespace's own, or `--shared` names
-//!   it. It can have a pattern, as in `{{ .Inputs.team }}-devs`. Then nine tenths of the members are enough, and the
-//!   others are dropped.
+//! - A **fixed** subject is in all members, and is written into the item. It is the namespace's own, or `--shared`
+//!   names it. It can have a pattern, as in `{{ .Inputs.team }}-devs`. Then nine tenths of the members are enough, and
+//!   the others are dropped.
 //! - The **form** of a subject is the subject without its name, such as `kind: Group`. The item repeats a form for each
 //!   name in a **key**: an annotation of the namespace, with a value such as `blue-devs,blue-ops`.
 
@@ -258,7 +258,7 @@ fn subject_spellings(subject: &Value, spell: impl Fn(&str) -> Vec<String>) -> Op
     Some(names.iter().flat_map(|name| homes.iter().map(|home| subject_with(name, home))).collect())
 }
 
-/// The forms that get a list, in the order that the members tend to have. A rare account of another namespace gets none.
+/// The forms that get a list, in the order that the members tend to have. A rare foreign account gets none.
 fn listed_forms(run: &Run<'_>) -> Vec<Value> {
     // For each form of subject: the members that have it, and the sum of its positions among the other forms.
     let mut forms: BTreeMap<String, (usize, isize)> = BTreeMap::new();

@@ -4,7 +4,8 @@ use super::*;
 
 const ROUTER: &str = "from:namespaceSelector(kubernetes.io/metadata.name=router)";
 
-/// The namespaces `app-0`, `app-1` and so on. Each has a quota, and the objects that `make` gives for its index and name.
+/// The namespaces `app-0`, `app-1` and so on. Each has a quota, and the objects that `make` gives for its index and
+/// its name.
 fn estate(count: usize, make: impl Fn(usize, &str) -> Vec<Value>) -> Vec<Value> {
     let mut all = Vec::new();
     for index in 0..count {
