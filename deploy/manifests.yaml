@@ -1862,6 +1862,7 @@ spec:
                       x-kubernetes-list-type: atomic
                     required:
                       description: Whether each namespace must have the key. A required
+                        string must not be empty, and a required list can be. A required
                         input cannot have a default.
                       type: boolean
                     type:

@@ -173,6 +173,18 @@ impl Input {
         self.check(variables).is_some() && variables.keys_of(self) == [None, None]
     }
 
+    /// Whether a condition that reads this input is undecided. A required list that is missing does not count as empty
+    /// here, because a mistyped key would then remove a guardrail.
+    pub(super) fn leaves_condition_open(&self, variables: &Variables<'_>) -> bool {
+        self.is_bad(variables) || self.is_missing(variables)
+    }
+
+    /// Whether a change to today's value ends the grants whose condition reads this input. A list that cannot be read
+    /// takes nothing away (class.md C50).
+    pub(super) fn ends_conditional_grants(&self, variables: &Variables<'_>) -> bool {
+        if self.kind == InputType::List { self.is_missing(variables) } else { self.is_bad(variables) }
+    }
+
     fn check(&self, variables: &Variables<'_>) -> Option<BadValue> {
         if variables.are_recorded() {
             return None;
@@ -180,7 +192,11 @@ impl Input {
 
         let write = || format!("write {}", self.allowed());
         let (problem, remedy) = match variables.keys_of(self) {
-            [None, None] if self.is_required => (format!("{} is required, but not set", self.key()), write()),
+            [None, None] if self.is_required => {
+                let has_key = self.keys.iter().any(|key| variables.get(key).is_some());
+                let state = if has_key { "empty" } else { "not set" };
+                (format!("{} is required, but {state}", self.key()), write())
+            }
             [Some(annotation), Some(label)] if annotation != label => (
                 format!(
                     "{} is {} as a label, but {} as an annotation",

@@ -185,8 +185,8 @@ spec:
                         x-kubernetes-int-or-string: true
                     required:
                       description: >-
-                        Whether each namespace must have the key. A required input cannot have a
-                        default.
+                        Whether each namespace must have the key. A required string must not be empty,
+                        and a required list can be. A required input cannot have a default.
                       type: boolean
                 maxProperties: 100
               namespaceMetadata:
