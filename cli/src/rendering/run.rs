@@ -321,8 +321,8 @@ impl<'a> Run<'a> {
             };
             let messages: Vec<String> = wrong.iter().map(|it| self.message(&it.finding)).collect();
             let names: Vec<&String> = wrong.iter().map(|it| &it.namespace).collect();
-            let general =
-                alike::general(&Vec::from_iter(names.iter().copied().zip(messages.iter().map(String::as_str))));
+            let named: Vec<_> = names.iter().copied().zip(messages.iter().map(String::as_str)).collect();
+            let general = alike::general(&named);
             let text =
                 format!("{}: NamespaceClass {class}, in {}: {general}", document.place(&path), alike::places(&names));
             self.say_as(&first.finding, &text);

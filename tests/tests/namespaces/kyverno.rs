@@ -114,11 +114,13 @@ async fn c92_a_class_takes_over_what_kyverno_generated_and_gives_it_back() -> Re
         generate(&world, &short, &namespace.uid().context("a UID")?).await?;
     }
     // One differs from its rule.
-    let other = Patch::Merge(json!({ "spec": { "hard": { "pods": "99" } } }));
-    objects(&world, "n7", "v1", "ResourceQuota", "resourcequotas")
-        .patch("compute", &PatchParams::default(), &other)
-        .await?;
-    let before = existing(&world).await?;
+    let quotas = objects(&world, "n7", "v1", "ResourceQuota", "resourcequotas");
+    let set_pods = async |pods: &str| {
+        quotas
+            .patch("compute", &PatchParams::default(), &Patch::Merge(json!({ "spec": { "hard": { "pods": pods } } })))
+            .await
+    };
+    set_pods("99").await?;
 
     let dir = ScratchDir::new("nsclass-kyverno-")?;
     let path = |name: &str| dir.path().join(name).display().to_string();
@@ -134,14 +136,13 @@ async fn c92_a_class_takes_over_what_kyverno_generated_and_gives_it_back() -> Re
 
     let mark = world.mark().await?;
     let (_, plan) = nsclass(world.cp, &Identity::Admin, &["plan", "--adopt", "-f", &path("classes.yaml")]).await?;
-    let objects_count = MANY * generated().len();
+    let objects_count = MANY * generated().len() - 1;
     says(
         &plan,
         &[
-            &format!("{objects_count} objects in {MANY} namespaces are taken over, 1 field changes"),
-            "ResourceQuota compute is taken over and changes",
-            "-    pods: \"99\"",
-            "+    pods: \"20\"",
+            &format!("{objects_count} objects in {MANY} namespaces are taken over, 0 fields change"),
+            "blocked: ResourceQuota compute: it already exists",
+            "differs in .spec.hard.pods",
         ],
     )?;
     let planned = world.cp.audit().since(mark).await?.writes().by_agent("nsclass/");
@@ -151,6 +152,8 @@ async fn c92_a_class_takes_over_what_kyverno_generated_and_gives_it_back() -> Re
     let planned = planned.filter(|it| own.iter().any(|short| [&it.namespace, &it.name].contains(&&world.name(short))));
     ensure!(planned.is_empty(), "the plan wrote something:\n{planned}");
 
+    set_pods("20").await?;
+    let before = existing(&world).await?;
     world.cp.apply_yaml(&classes).await?;
     for index in 0..MANY {
         world.ready(&format!("n{index}"), "std").await?;
@@ -160,9 +163,8 @@ async fn c92_a_class_takes_over_what_kyverno_generated_and_gives_it_back() -> Re
     for (key, before) in &before {
         let after = &after[key];
         ensure!(after.uid() == before.uid() && after.labels().contains_key("nsclass.io/managed"), "{after:?}");
-        let is_changed = *key == (7, "compute");
         let content = |object: &DynamicObject| [object.data["spec"].clone(), object.data["data"].clone()];
-        ensure!((content(after) == content(before)) != is_changed, "{before:?}\n{after:?}");
+        ensure!(content(after) == content(before), "{before:?}\n{after:?}");
         ensure!(before.labels().iter().all(|(name, value)| after.labels().get(name) == Some(value)), "{after:?}");
     }
 

@@ -48,7 +48,7 @@ async fn c67_no_pod_is_created_before_the_guardrails() -> Result<()> {
             "spec": { "podSelector": { "matchLabels": { "team": value } } },
         })
     };
-    let team = "{{ .Namespace.Labels.team }}";
+    let team = "{{ .Namespace.Labels.var.nsclass.io/team }}";
     stage.class("std", json!({ "resources": [guardrail("one", "a"), guardrail("two", team)] })).await?;
     eventually("the other guardrail exists", async || {
         stage.live(&format!("/apis/networking.k8s.io/v1/namespaces/{pay}/networkpolicies/one")).await
@@ -56,10 +56,10 @@ async fn c67_no_pod_is_created_before_the_guardrails() -> Result<()> {
     .await?;
     holds_for(Duration::from_secs(1), "pods are denied", async || denied().await.map(drop)).await?;
 
-    stage.label("pay", "team", Some("blue")).await?;
+    stage.label("pay", "var.nsclass.io/team", Some("blue")).await?;
     eventually("pods are allowed", async || pod(&pay).done(&stage.admin).await).await?;
     // A later failure does not stop workloads.
-    stage.label("pay", "team", None).await?;
+    stage.label("pay", "var.nsclass.io/team", None).await?;
     holds_for(Duration::from_secs(1), "pods are allowed", async || pod(&pay).done(&stage.admin).await.map(drop))
         .await?;
 
@@ -96,7 +96,7 @@ async fn c67_the_label_is_neither_restored_nor_carried_to_another_class() -> Res
     ensure!(writes.len() == 2, "the controller has written the namespace: {writes}");
 
     // It stays after an edit that fails, also without the binding, and with a class that does not exist.
-    let failing = spec("{{ .Namespace.Labels.pods }}");
+    let failing = spec("{{ .Namespace.Labels.var.nsclass.io/pods }}");
     stage.class("std", failing.clone()).await?;
     stage.not_ready("pay", "RenderFailed").await?;
     Ask::delete(format!("/apis/nsclass.io/v1alpha1/namespaceclassbindings/{pay}")).done(&stage.admin).await?;

@@ -102,7 +102,7 @@ spec:
 ";
 
 #[tokio::test]
-async fn a06_bad14_a_stored_invalid_class_can_be_deleted_but_not_edited() -> Result<()> {
+async fn a06_bad14_a_stored_invalid_class_can_be_edited_and_deleted_but_gets_no_further_error() -> Result<()> {
     let stage = Stage::unasked("a06").await?;
     let namespace = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": "other" } });
     stage.create("std", &[namespace]).await??;
@@ -110,7 +110,9 @@ async fn a06_bad14_a_stored_invalid_class_can_be_deleted_but_not_edited() -> Res
     let (classes, name) = (stage.classes(), stage.name("std"));
     let patch = async |patch: Value| classes.patch(&name, &PatchParams::default(), &Patch::Merge(patch)).await;
     patch(json!({ "metadata": { "finalizers": ["nsclass.io/finalizer"], "labels": { "a": "b" } } })).await?;
-    says(&denied(patch(json!({ "spec": { "drift": "Report" } })).await)?.message, &["spec.resources[0].kind"])?;
+    patch(json!({ "spec": { "drift": "Report" } })).await?;
+    let changed = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": "changed" } });
+    says(&denied(patch(json!({ "spec": { "resources": [changed] } })).await)?.message, &["spec.resources[0].kind"])?;
     let status = json!({ "status": { "observedGeneration": 1 } });
     classes.patch_status(&name, &PatchParams::default(), &Patch::Merge(status)).await?;
     classes.delete(&name, &DeleteParams::default()).await?;

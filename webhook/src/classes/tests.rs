@@ -117,7 +117,7 @@ fn a06_an_update_that_does_not_change_an_invalid_spec_is_allowed() {
     let body = request("UPDATE", &released, &bad).to_string().replacen(r#""spec":{"#, r#""spec": {  "#, 1);
     assert_eq!(judge_text(&body), Ok(Answer::Unjudged));
     let mut edited = bad.clone();
-    edited["spec"]["drift"] = json!("Report");
+    edited["spec"]["resources"] = json!([{ "kind": 1 }, map("Not_A_Name")]);
     denial(judge("UPDATE", &edited, &bad));
 }
 

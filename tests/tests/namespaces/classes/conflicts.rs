@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use kube::api::{Patch, PatchParams};
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::helpers::classes::{Stage, config_map, follows, maps, says};
@@ -24,8 +25,16 @@ async fn c37_with_drift_report_a_field_of_another_manager_is_a_conflict() -> Res
     let value =
         async || Ok::<_, anyhow::Error>(maps(&world, "pay").get("a").await?.data.unwrap_or_default()["k"].clone());
     ensure!(value().await? == "theirs", "the field was overwritten");
-    let repairing = world.class("std", class("Repair", "2")).await?;
-    follows(&world, "pay", &repairing).await?;
+
+    // The object has missed an edit, so it is no longer known whether the class or the team set the key first (C34).
+    let mut repairing = class("Repair", "2");
+    world.class("std", repairing.clone()).await?;
+    eventually("the remedy is another one", async || {
+        says(&world.not_ready("pay", "ApplyConflict").await?, &["adoption: Adopt"])
+    })
+    .await?;
+    repairing["adoption"] = json!("Adopt");
+    follows(&world, "pay", &world.class("std", repairing).await?).await?;
     ensure!(value().await? == "2", "the field was not overwritten");
     Ok(())
 }

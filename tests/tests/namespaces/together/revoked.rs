@@ -20,7 +20,7 @@ fn named(mut item: Value, name: &str) -> Value {
 #[tokio::test]
 async fn c51_orphan_keeps_a_grant_only_for_a_namespace_that_is_left_without_a_class() -> Result<()> {
     let world = Stage::open("c51-switch").await?;
-    let kept = annotated(named(crew("view"), "kept"), "nsclass.io/on-delete", "Orphan");
+    let kept = annotated(named(crew("view"), "kept"), "on-delete", "Orphan");
     let imported = json!({ "onDelete": "Orphan", "optOutDelay": "1s", "resources": [crew("view"), kept] });
     let imported = world.class("imported", imported).await?;
     let namespaces = ["switched", "selected", "emptied"];
@@ -57,10 +57,10 @@ async fn c64_a_copy_goes_when_its_namespace_selects_another_source_and_not_for_a
     world.namespace("platform").create().await?;
     Object(&world, "platform", COPY, "prod").create(json!({ "data": { "key": "of prod" } })).await?;
     let copy = |source: &str| {
-        annotated(item(COPY, "login", json!({})), "nsclass.io/from", &format!("{}/{source}", world.name("platform")))
+        annotated(item(COPY, "login", json!({})), "from", &format!("{}/{source}", world.name("platform")))
     };
     let by_stage = |of_prod: &str| {
-        let when = |source: &str, stage: &str| annotated(copy(source), "nsclass.io/when", &format!("{STAGE}={stage}"));
+        let when = |source: &str, stage: &str| annotated(copy(source), "when", &format!("{STAGE}={stage}"));
         items(&[when(of_prod, "prod"), when("dev", "dev")])
     };
     let class = world.class("std", by_stage("prod")).await?;
@@ -105,7 +105,7 @@ async fn c45_a_binding_that_is_lost_during_a_suspension_finds_its_grants_afterwa
     let world = Stage::open("c45-due").await?;
     let mut grant = named(crew("view"), "of-{{ .Item }}");
     grant["subjects"] = json!([{ "kind": "Group", "name": "{{ .Item }}" }]);
-    let class = world.class("std", items(&[annotated(grant, "nsclass.io/for-each", TEAMS)])).await?;
+    let class = world.class("std", items(&[annotated(grant, "for-each", TEAMS)])).await?;
     world.namespace("pay").of_class("std").annotation(TEAMS, "vendor").create().await?;
     follows(&world, "pay", &class).await?;
 

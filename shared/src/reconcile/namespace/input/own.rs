@@ -13,7 +13,7 @@ use super::version::{History, Lookups, Target, Version};
 use crate::{
     api::NamespaceClassBinding,
     catalog::{Catalog, ClassFacts},
-    class::{CompiledClass, render::gives_access, rights::RBAC_GROUP, template::Variable},
+    class::{CompiledClass, CompiledItem, render::gives_access, rights::RBAC_GROUP, template::Variable},
     config::Settings,
     identity::{GroupKind, Gvk, ObjectIdentity},
     reconcile::namespace::{
@@ -124,7 +124,7 @@ impl OwnRevision {
         let Some(status) = target.binding.and_then(|binding| binding.status.as_ref()) else { return BTreeSet::new() };
         let narrowed = self.class.without_additions(&status.values, &target.variables(lookups, ""));
         let grants = self.class.items().iter().filter(|item| item.gvk().group == RBAC_GROUP);
-        for key in grants.flat_map(|item| item.holders()).map(ToString::to_string) {
+        for key in grants.flat_map(CompiledItem::holders).map(ToString::to_string) {
             match narrowed.get(&key) {
                 Some(value) => access.values.insert(key, value.clone()),
                 None => access.values.remove(&key),

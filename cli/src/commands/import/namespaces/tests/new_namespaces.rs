@@ -147,9 +147,11 @@ fn c93_a_new_namespace_gets_what_all_others_have_only_if_the_flag_names_it() {
 
 #[test]
 fn c93_what_belongs_to_no_team_stays_in_the_item() {
+    type Object<'a> = &'a dyn Fn(&str) -> Value;
+
     let to = |name: &str, peer: Value| policy_with(name, &json!({ "egress": [{ "to": [peer] }] }));
     let dns_pods = json!({ "matchLabels": { "k8s-app": "kube-dns" } });
-    let cases: [(&str, &dyn Fn(&str) -> Value); 8] = [
+    let cases: [(&str, Object<'_>); 8] = [
         ("its own name", &|name| policy(name, "allow", name)),
         ("its own pods", &|name| from(name, &json!({ "podSelector": { "matchLabels": { "app": "web" } } }))),
         ("all namespaces", &|name| from(name, &json!({ "namespaceSelector": {} }))),
