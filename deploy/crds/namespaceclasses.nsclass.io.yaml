@@ -640,11 +640,6 @@ spec:
                 description: What the controller remembers about the rollouts of this class.
                 type: object
                 properties:
-                  awaitsCanary:
-                    description: >-
-                      Whether the first step has had a canary, also during an edit that this one has
-                      replaced. Removing the canaries then does not end that step.
-                    type: boolean
                   canaries:
                     description: The canaries that have been unhealthy during their step.
                     type: array

@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 use super::restore::{restore, times_in};
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 41] = [
+const KEPT: [&str; 40] = [
     "/metadata/uid",
     "/metadata/annotations/nsclass.io~1became-latest",
     "/metadata/annotations/nsclass.io~1drift",
