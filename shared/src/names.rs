@@ -78,6 +78,8 @@ pub const ALLOW_REMOVALS_ANNOTATION: &str = "nsclass.io/allow-removals-until";
 /// Annotation on a namespace: the objects that its class does not manage there, as `KIND/NAME` with commas
 /// (class.md C77).
 pub const EXCEPT_ANNOTATION: &str = "nsclass.io/except";
+/// Annotation on a namespace: further exceptions, each with its end, as `KIND/NAME=TIME` with commas (class.md C77).
+pub const EXCEPT_UNTIL_ANNOTATION: &str = "nsclass.io/except-until";
 /// Annotation on a class or a namespace: `"true"` suspends writes (class.md C39).
 pub const SUSPEND_ANNOTATION: &str = "nsclass.io/suspend";
 /// Annotation on a live object: with `"true"`, write-back removes its document when it is deleted (folders.md F50).

@@ -3,7 +3,7 @@
 //! - The class label names a class that does not exist.
 //! - A **slip** is a label or annotation that looks meant for the class but has no effect, such as a misspelled key.
 //! - A **bad value** is a value that the class reads but does not accept.
-//! - An entry of `nsclass.io/except` names no object that the class could give.
+//! - An exception names no object that the class could give, or its time cannot be read or is over.
 //!
 //! This is not a [`Validator`](crate::validator::Validator), because it must be unable to deny a request.
 
@@ -12,7 +12,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use arc_swap::ArcSwap;
 use nsclass_shared::{
     class::{
-        exception::UnmatchedException,
+        exception::{UnmatchedException, passed_ends, unreadable_ends},
         keys::{KeyCatalog, Slip},
         variables::Variables,
     },
@@ -98,6 +98,7 @@ enum Mistake {
     BadValue(String),
     Slip(Slip),
     Exception(UnmatchedException),
+    EndOfException(String),
 }
 
 /// Compares the keys of a namespace with the stored classes, without a request to the API server.
@@ -163,6 +164,8 @@ fn find_mistakes(
     let mut mistakes: Vec<Mistake> = slips.into_iter().map(Mistake::Slip).collect();
     mistakes.extend(bad_values.into_iter().map(|bad| Mistake::BadValue(bad.problem)));
     mistakes.extend(catalog.unmatched_exceptions(class, namespace, annotations).into_iter().map(Mistake::Exception));
+    let ends = [unreadable_ends(annotations), passed_ends(annotations, jiff::Timestamp::now())];
+    mistakes.extend(ends.into_iter().flatten().map(Mistake::EndOfException));
     mistakes
 }
 
@@ -175,6 +178,7 @@ fn warnings(namespace: &str, mistakes: &[Mistake]) -> Vec<String> {
             Mistake::BadValue(problem) => format!("{problem}; {advice}"),
             Mistake::Slip(slip) => slip.to_string(),
             Mistake::Exception(exception) => exception.to_string(),
+            Mistake::EndOfException(problem) => problem.clone(),
         });
     }
 

@@ -20,7 +20,7 @@ use nsclass_shared::{
     api::{BindingStatus, Host, InventoryEntry, NamespaceClassBinding},
     class::rights::RBAC_GROUP,
     identity::{GroupKind, ObjectIdentity},
-    names::{EXCEPT_ANNOTATION, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL},
+    names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL},
     reason::Reason,
     reconcile::namespace::{
         Decision, Exceptions, Fate, Held, LiveObject, ObjectRef, Ownership, Waiting, altered, fields::paths,
@@ -101,10 +101,8 @@ pub(super) async fn recorded(reader: &Reader, binding: &NamespaceClassBinding) -
 /// Reads the role bindings and quotas that the namespace excepts from its class. The inventory no longer lists them,
 /// but they are still in effect.
 pub(super) async fn excepted(reader: &Reader, namespace: &WatchedNamespace) -> Result<Vec<InspectedObject>> {
-    let exceptions = Exceptions::of(namespace.labels(), namespace.annotations());
-    // Each entry of the annotation has the form KIND/NAME.
-    let entries = namespace.annotations().get(EXCEPT_ANNOTATION).into_iter().flat_map(|text| text.split([',', '\n']));
-    let names: BTreeSet<&str> = entries.filter_map(|entry| Some(entry.trim().split_once('/')?.1)).collect();
+    let exceptions = Exceptions::of(namespace.labels(), namespace.annotations(), jiff::Timestamp::now());
+    let names = exceptions.names();
 
     let namespace_name = namespace.metadata.name.as_deref();
     let kinds = [

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
-    api::ExceptionState,
+    api::{Exception, ExceptionState},
     catalog::{class_of, is_suspended},
     config::Settings,
     reason::Reason,
@@ -37,7 +37,7 @@ pub(super) struct Binding {
     pub(super) reason: String,
     requested_class: String,
     namespace_uid: String,
-    pub(super) exceptions: Vec<String>,
+    pub(super) exceptions: Vec<Exception>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -73,7 +73,7 @@ impl Binding {
         status
             .exceptions
             .retain(|exception| matches!(exception.state, ExceptionState::Active | ExceptionState::Ending));
-        summary.exceptions = status.exceptions.into_iter().map(|exception| exception.object).collect();
+        summary.exceptions = status.exceptions;
         summary.requested_class = status.requested_class;
         summary.namespace_uid = status.observed_namespace_uid;
         summary

@@ -88,7 +88,8 @@ impl Row {
 
         let mut verdicts = Verdicts::of(namespace, objects);
         if !exceptions.is_empty() {
-            verdicts.notes.push(format!("exception for {}", first_few(&exceptions, ", ")));
+            let with_ends = exceptions.iter().map(|exception| format!("{}{}", exception.object, exception.end()));
+            verdicts.notes.push(format!("exception for {}", first_few(with_ends, ", ")));
         }
         if state == State::Readiness(Failing) {
             verdicts.notes.extend(binding.map(|binding| format!("fails with {}", binding.reason)));
@@ -110,7 +111,10 @@ impl Row {
             verdicts,
             accepted: BTreeMap::new(),
             labels: namespace.labels().clone(),
-            exceptions: management.bindings.is_some().then_some(exceptions),
+            exceptions: management
+                .bindings
+                .is_some()
+                .then(|| exceptions.into_iter().map(|exception| exception.object).collect()),
             limit_ranges: objects.limit_ranges.in_namespace(&name).map(|all| all.iter().map(limit_range).collect()),
             role_bindings: objects.role_bindings.in_namespace(&name).map(|all| all.iter().map(role_binding).collect()),
             name,

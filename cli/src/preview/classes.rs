@@ -27,7 +27,7 @@ use nsclass_shared::{
     kinds::Kinds,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
     reason::Reason,
-    reconcile::namespace::{Lookups, RuntimeFacts, Situation, Subject, Version, Wanted},
+    reconcile::namespace::{Exceptions, Lookups, RuntimeFacts, Situation, Subject, Version, Wanted},
     scope::{Verdict, WatchedNamespace},
 };
 
@@ -196,6 +196,12 @@ impl<'a> Classes<'a> {
 
     pub(crate) fn is_in_scope(&self, namespace: &WatchedNamespace) -> bool {
         self.environment.scope(namespace) == Verdict::InScope
+    }
+
+    /// The exceptions of a namespace at the present time.
+    pub(crate) fn exceptions(&self, namespace: &WatchedNamespace) -> Exceptions {
+        Exceptions::of(namespace.labels(), namespace.annotations(), self.environment.now)
+            .in_namespace(&namespace.name_any())
     }
 
     pub(crate) fn is_reserved(&self, namespace: &WatchedNamespace) -> bool {

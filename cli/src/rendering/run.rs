@@ -16,7 +16,7 @@ use nsclass_shared::{
     api::NamespaceClass,
     catalog::{Catalog, ClassSnapshot, class_label, class_of, selecting},
     class::{
-        CompiledClass, CompiledItem, ReadClass, Unreadable,
+        CompiledClass, CompiledItem, ReadClass, Unreadable, exception,
         finding::{Finding, Reason},
         render::{RenderedItems, RenderedObject},
         schema::{add_mistakes, as_warnings, nearest},
@@ -26,7 +26,7 @@ use nsclass_shared::{
     },
     config::{Config, Settings},
     identity::Gvk,
-    names::{CLASS_LABEL, GUARDED_PREFIX},
+    names::{CLASS_LABEL, EXCEPT_UNTIL_ANNOTATION, GUARDED_PREFIX},
     reconcile::namespace::{Exceptions, Lookups, Target, Version},
     scope::WatchedNamespace,
 };
@@ -264,7 +264,10 @@ impl<'a> Run<'a> {
         };
         let Ok(version) = Version::of::<Infallible>(catalog, &|_, _| Ok(None), settings, class.name(), target);
         let mut rendered = version.rendered(target, &lookups, settings);
-        let exceptions = Exceptions::of(target.labels, lookups.annotations);
+        let exceptions = Exceptions::of(target.labels, lookups.annotations, jiff::Timestamp::now());
+        for problem in exception::unreadable_ends(lookups.annotations) {
+            self.error(&format!("{}{prefix}{problem}", self.place(document, Some(EXCEPT_UNTIL_ANNOTATION))));
+        }
         let excepted_objects = take_exceptions(&mut rendered, name, &exceptions);
         for object in excepted_objects {
             self.note(&format!("{place}{prefix}{object} is an exception in this namespace"));

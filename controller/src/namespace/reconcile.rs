@@ -314,13 +314,20 @@ fn schedule_next_reconcile(
             context.namespace_queue.add_at(name, Instant::now() + backoff.max(retry_after));
         }
         Requeue::At(at) => {
-            let wait = at.duration_since(jiff::Timestamp::now()).max(jiff::SignedDuration::ZERO).unsigned_abs();
-            // Add a second, because the pass uses a clock of whole seconds.
-            context.namespace_queue.add_at(name, Instant::now() + wait + Duration::from_secs(1));
+            reconcile_at(context, name, at);
             // The wait can take days. The queue keeps the earlier of the two times.
             schedule_check(context, name);
         }
     }
+    if let Some(end) = finished.pass.next_end_of_exception() {
+        reconcile_at(context, name, end);
+    }
+}
+
+fn reconcile_at(context: &Context, name: &str, at: jiff::Timestamp) {
+    let wait = at.duration_since(jiff::Timestamp::now()).max(jiff::SignedDuration::ZERO).unsigned_abs();
+    // Add a second, because the pass uses a clock of whole seconds.
+    context.namespace_queue.add_at(name, Instant::now() + wait + Duration::from_secs(1));
 }
 
 /// Schedules the periodic check of a managed namespace. For any other namespace, drops the state that is kept in
@@ -391,6 +398,10 @@ fn report_changes(context: &Context, name: &str, pass: &Progress, report: &Repor
     }
     for note in &report.notes {
         tracing::warn!(namespace = name, note, "removed an entry from the inventory");
+    }
+    for entry in pass.expired_exceptions() {
+        let note = format!("the time of the exception {entry} is over, so the class takes its object back");
+        context.events.warn_of_namespace(name, "ExceptionEnded", &note);
     }
     for object in &report.kept_with_data {
         let note = format!(

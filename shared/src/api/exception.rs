@@ -2,16 +2,32 @@
 
 use std::{fmt, iter::Sum};
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// An entry of the annotation `nsclass.io/except`.
+/// An entry of the annotation `nsclass.io/except` or `nsclass.io/except-until`.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
 pub struct Exception {
     /// `KIND/NAME`, as it was written.
     pub object: String,
     /// What it does.
     pub state: ExceptionState,
+    /// When it ends by itself, if it does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Time>,
+}
+
+impl Exception {
+    /// What it does, and until when, for people.
+    pub fn meaning(&self) -> String {
+        format!("{}{}", self.state.meaning(), self.end())
+    }
+
+    /// The words ` until TIME`, or nothing.
+    pub fn end(&self) -> String {
+        self.until.as_ref().map(|until| format!(" until {}", until.0)).unwrap_or_default()
+    }
 }
 
 /// What an exception does.
@@ -23,7 +39,7 @@ pub enum ExceptionState {
     NoMatch,
     /// It has no effect, because the namespace is claimed.
     Ignored,
-    /// The annotation no longer has it, and the object is not taken back yet.
+    /// The annotation no longer has it, or its time is over, and the object is not taken back yet.
     Ending,
 }
 
@@ -39,7 +55,7 @@ impl ExceptionState {
     }
 
     /// The meaning, for people.
-    pub fn meaning(self) -> &'static str {
+    fn meaning(self) -> &'static str {
         match self {
             Self::Active => "not managed here",
             Self::NoMatch => "matches no object of the class",
@@ -51,7 +67,7 @@ impl ExceptionState {
 
 impl fmt::Display for Exception {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({})", self.object, self.state.meaning())
+        write!(f, "{} ({})", self.object, self.meaning())
     }
 }
 

@@ -1,14 +1,16 @@
-//! The entries of the annotation `nsclass.io/except`: what they name (class.md C77), and what a mistyped one was meant
+//! The two lists of exceptions: what their entries name (class.md C77), and what a mistyped one was meant
 //! to name (admission.md A29).
 //!
 //! An *exception* tells the class not to manage one object of a namespace:
 //!
 //! ```yaml
 //! nsclass.io/except: ResourceQuota/compute, NetworkPolicy.networking.k8s.io/default-deny
+//! nsclass.io/except-until: LimitRange/defaults=2027-02-01T08:00:00Z
 //! ```
 
 use std::{collections::BTreeMap, fmt};
 
+use jiff::Timestamp;
 use serde_json::Value;
 
 use super::{
@@ -17,14 +19,89 @@ use super::{
 };
 use crate::{
     identity::GroupKind,
-    names::EXCEPT_ANNOTATION,
+    names::{EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION},
     text::{distance, excerpt},
 };
 
-/// The entries in the annotations of a namespace.
-pub(crate) fn entries(annotations: &BTreeMap<String, String>) -> impl Iterator<Item = &str> {
-    let entries = annotations.get(EXCEPT_ANNOTATION).into_iter().flat_map(|text| text.split([',', '\n']));
-    entries.map(str::trim).filter(|entry| !entry.is_empty())
+/// The annotations with exceptions.
+pub const ANNOTATIONS: [&str; 2] = [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION];
+
+/// When an exception ends by itself. The one that lasts longest comes last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum End {
+    At(Timestamp),
+    /// In doubt the object is kept, so such an exception does not end.
+    Unreadable,
+    Never,
+}
+
+impl End {
+    /// Whole seconds, as a binding stores them.
+    fn parse(text: &str) -> Self {
+        let time = text.parse().and_then(|time: Timestamp| Timestamp::from_second(time.as_second()));
+        time.map_or(Self::Unreadable, Self::At)
+    }
+
+    pub(crate) fn time(self) -> Option<Timestamp> {
+        if let Self::At(time) = self { Some(time) } else { None }
+    }
+
+    pub(crate) fn has_passed(self, now: Timestamp) -> bool {
+        self.time().is_some_and(|time| time <= now)
+    }
+}
+
+/// The entries in the annotations of a namespace, each as `KIND/NAME` with its end. Of several for one object, the one
+/// that lasts longest counts.
+pub(crate) fn entries(annotations: &BTreeMap<String, String>) -> Vec<(&str, End)> {
+    let list = |key: &str| {
+        let entries = annotations.get(key).into_iter().flat_map(|text| text.split([',', '\n']));
+        entries.map(str::trim).filter(|entry| !entry.is_empty())
+    };
+    let with_ends = list(EXCEPT_UNTIL_ANNOTATION).map(|entry| match entry.rsplit_once('=') {
+        Some((object, time)) => (object.trim_end(), End::parse(time.trim_start())),
+        None => (entry, End::Unreadable),
+    });
+    let mut all: Vec<_> = list(EXCEPT_ANNOTATION).map(|entry| (entry, End::Never)).chain(with_ends).collect();
+
+    // An entry without a group names its kind in every group.
+    let key = |entry: &str| entry.split_once('/').map(|(kind, name)| (kind.to_ascii_lowercase(), name.to_owned()));
+    let mut longest = BTreeMap::new();
+    for (entry, end) in &all {
+        let known = longest.entry(key(entry)).or_insert(*end);
+        *known = (*known).max(*end);
+    }
+    all.retain(|(entry, end)| {
+        let Some((kind, name)) = key(entry) else { return true };
+        let without_group = kind.split('.').next().unwrap_or_default().to_owned();
+        [kind, without_group]
+            .into_iter()
+            .all(|kind| longest.get(&Some((kind, name.clone()))).is_none_or(|it| it <= end))
+    });
+    all
+}
+
+/// A sentence for each exception whose time cannot be read.
+pub fn unreadable_ends(annotations: &BTreeMap<String, String>) -> Vec<String> {
+    let unreadable = entries(annotations).into_iter().filter(|(_, end)| *end == End::Unreadable);
+    let words = |(entry, _): (&str, End)| {
+        format!(
+            "the exception {} in {EXCEPT_UNTIL_ANNOTATION} does not end, because its time cannot be read; write it as \
+             KIND/NAME=2027-02-01T08:00:00Z",
+            excerpt(entry)
+        )
+    };
+    unreadable.map(words).collect()
+}
+
+/// A sentence for each exception that is over.
+pub fn passed_ends(annotations: &BTreeMap<String, String>, now: Timestamp) -> Vec<String> {
+    let passed = entries(annotations).into_iter().filter(|(_, end)| end.has_passed(now));
+    passed
+        .filter_map(|(entry, end)| {
+            Some(format!("the exception {} ended at {}, so it has no effect", excerpt(entry), end.time()?))
+        })
+        .collect()
 }
 
 /// Whether `KIND/NAME` or `KIND.GROUP/NAME` names an object. The letter case of the kind does not matter.
@@ -130,10 +207,14 @@ impl UnmatchedException {
 
 impl fmt::Display for UnmatchedException {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the exception {} matches no item of class {}; ", excerpt(&self.entry), self.class)?;
+        write!(f, "the exception {} matches no item of class {}", excerpt(&self.entry), self.class)?;
+        if self.entry.contains('/') {
+            // An exception must arrive before its item.
+            f.write_str(", which is right if a later edit adds that item")?;
+        }
         match &self.meant {
-            Some(meant) => write!(f, "did you mean {}?", meant.escape_debug()),
-            None => f.write_str("write KIND/NAME, with the kind as in the manifest"),
+            Some(meant) => write!(f, "; did you mean {}?", meant.escape_debug()),
+            None => f.write_str("; an entry is KIND/NAME, with the kind as in the manifest"),
         }
     }
 }
@@ -185,6 +266,27 @@ mod tests {
         ] {
             assert_eq!(unmatched(entry, &["base"]), [meant.map(str::to_owned)], "{entry}");
         }
+    }
+
+    #[test]
+    fn c77_of_several_entries_for_one_object_the_longest_counts() {
+        let [early, late] = ["2027-01-01T00:00:00Z", "2027-02-01T08:00:00Z"];
+        let with_ends = format!(
+            "Role.rbac.authorization.k8s.io/kept={early}, Role/a=b = {early},\nrole/a=b=2027-02-01T09:00:00.5+01:00, Role/typo=tomorrow, Role/bare"
+        );
+        let annotations = ANNOTATIONS.map(str::to_owned).into_iter().zip(["role/kept".to_owned(), with_ends]).collect();
+
+        assert_eq!(
+            entries(&annotations),
+            [
+                ("role/kept", End::Never),
+                ("role/a=b", End::At(late.parse().unwrap())),
+                ("Role/typo", End::Unreadable),
+                ("Role/bare", End::Unreadable)
+            ]
+        );
+        assert_eq!([early, late].map(|now| passed_ends(&annotations, now.parse().unwrap()).len()), [0, 1]);
+        assert_eq!(unreadable_ends(&annotations).len(), 2);
     }
 
     #[test]

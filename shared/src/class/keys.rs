@@ -285,7 +285,8 @@ impl<'c> KeyCatalog<'c> {
         namespace: &str,
         annotations: &KeyValues,
     ) -> Vec<UnmatchedException> {
-        if exception::entries(annotations).next().is_none() {
+        let entries = exception::entries(annotations);
+        if entries.is_empty() {
             return Vec::new();
         }
 
@@ -297,8 +298,11 @@ impl<'c> KeyCatalog<'c> {
 
         let items: Vec<ItemName> =
             parts.iter().flat_map(|part| &part.item_names).filter_map(|item| item.in_namespace(namespace)).collect();
-        let entries = exception::entries(annotations).take(MAX_CHECKED);
-        entries.filter_map(|entry| UnmatchedException::of(entry, class, &items)).collect()
+        entries
+            .into_iter()
+            .take(MAX_CHECKED)
+            .filter_map(|(entry, _)| UnmatchedException::of(entry, class, &items))
+            .collect()
     }
 
     /// The readers of a class and of those that it includes, if they have inputs or lists.

@@ -76,6 +76,19 @@ impl Admin {
         self.follow("Give one namespace more quota").await?;
         self.sees(r"kubectl get quota -A -o jsonpath='{..spec.hard.requests\.cpu}'", "4 16").await?;
 
+        let cpu = r"kubectl get quota -n shop -o jsonpath='{..spec.hard.requests\.cpu}'";
+        self.follow("Raise a quota for a weekend").await?;
+        self.sees(cpu, "64").await?;
+        says(
+            &self.reader.run("nsclass explain shop; nsclass audit shop").await?,
+            &["here until 2099", "compute until 2099"],
+        )?;
+        let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_secs(5);
+        let entry = format!("nsclass.io/except-until=ResourceQuota/compute={soon}");
+        self.reader.run(&format!("kubectl annotate namespace shop {entry} --overwrite")).await?;
+        self.sees(cpu, "16").await?;
+        self.sees("kubectl get events --field-selector reason=ExceptionEnded -o name | wc -l", "1").await?;
+
         self.follow("Give one namespace another level of Pod Security").await?;
         let levels = r"kubectl get ns canary shop -o jsonpath='{..labels.pod-security\.kubernetes\.io/enforce}'";
         self.sees(levels, "restricted baseline").await

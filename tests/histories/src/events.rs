@@ -28,6 +28,10 @@ pub enum Event {
     Occupy(Vec<&'static str>, Item),
     /// These things become the exceptions of the namespaces.
     Except(Vec<&'static str>, Vec<Item>),
+    /// Sets the exceptions that have an end.
+    ExceptUntil(Vec<&'static str>, Vec<Item>),
+    /// That time comes.
+    ExceptionsEnd(Vec<&'static str>),
     /// People change their exceptions, and give a grant another role.
     Customise(Vec<&'static str>),
     /// People delete what the operator does not manage.
@@ -126,7 +130,9 @@ fn of_people() -> impl Strategy<Value = Event> {
         THINGS.into_iter().filter(|thing| ![Item::Level, Item::PullSecret, Item::Project].contains(thing)).collect();
     let exceptions = prop_oneof![Just(Vec::new()), subsequence(objects.clone(), 1..=3), subsequence(objects, 6..=11)];
     prop_oneof![
-        5 => (namespaces(all), exceptions).prop_map(|(namespaces, things)| Event::Except(namespaces, things)),
+        4 => (namespaces(all), exceptions.clone()).prop_map(|(namespaces, things)| Event::Except(namespaces, things)),
+        2 => (namespaces(all), exceptions).prop_map(|(namespaces, things)| Event::ExceptUntil(namespaces, things)),
+        2 => namespaces(all).prop_map(Event::ExceptionsEnd),
         2 => namespaces(all).prop_map(Event::Customise),
         8 => (select(vec!["base", "one", "one", "two"]), spec()).prop_map(|(class, spec)| Event::Write(class, spec)),
         2 => class().prop_map(Event::Orphan),

@@ -23,6 +23,10 @@ pub const ROLE: &str = "var.nsclass.io/role";
 pub const USERS: &str = "var.nsclass.io/users";
 /// The annotation with exceptions. A view has it among the labels.
 pub const EXCEPT: &str = "nsclass.io/except";
+pub(crate) const EXCEPT_UNTIL: &str = "nsclass.io/except-until";
+/// The ends of exceptions. A view has no clock, so time passes when one takes the place of the other.
+pub(crate) const FUTURE: &str = "=2999-01-01T00:00:00Z";
+pub(crate) const PAST: &str = "=1960-01-01T00:00:00Z";
 /// Takes a namespace out of the scope.
 pub const OUTSIDE: &str = "outside";
 pub const SUSPEND: &str = "nsclass.io/suspend";

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::{
     journal::Facts,
-    model::{CLASS, ENFORCE, EXCEPT, Item, OUTSIDE, THINGS, Things},
+    model::{CLASS, ENFORCE, EXCEPT, EXCEPT_UNTIL, FUTURE, Item, OUTSIDE, THINGS, Things},
     server::Server,
 };
 
@@ -53,12 +53,17 @@ impl View {
             .unwrap_or_default();
         let uid = server.host(Host::Namespace).map(|it| it.uid().to_owned()).unwrap_or_default();
         let mut view = Self { labels, uid, ..Self::default() };
-        if let Some(exceptions) = server
-            .host(Host::Namespace)
-            .filter(|_| server.is_active())
-            .and_then(|it| it.json["metadata"]["annotations"].get(EXCEPT))
-        {
-            view.labels[EXCEPT] = exceptions.clone();
+        let entries = |key: &str| {
+            let namespace = server.host(Host::Namespace).filter(|_| server.is_active());
+            namespace
+                .and_then(|it| it.json["metadata"]["annotations"][key].as_str())
+                .into_iter()
+                .flat_map(|text| text.split(','))
+        };
+        let exceptions: Vec<&str> =
+            entries(EXCEPT).chain(entries(EXCEPT_UNTIL).filter_map(|it| it.strip_suffix(FUTURE))).collect();
+        if !exceptions.is_empty() {
+            view.labels[EXCEPT] = exceptions.join(",").into();
         }
         let selected = server.host(Host::Namespace).map(|it| &it.json["metadata"]["annotations"][SELECTED_ANNOTATION]);
         view.is_selected = selected.is_some_and(|it| !it.is_null() && *it == view.labels[CLASS]);

@@ -18,8 +18,8 @@ use crate::{
     journal::{Journal, facts_of_class},
     laws::{Laws, list::Law},
     model::{
-        CLASS, CLASSES, ENFORCE, EXCEPT, Item, Model, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, SUSPEND, Spec, THINGS,
-        USERS,
+        CLASS, CLASSES, ENFORCE, EXCEPT, EXCEPT_UNTIL, FUTURE, Item, Model, NAMESPACES, OUTSIDE, PAST, ROLE, Rollout,
+        SIZE, SUSPEND, Spec, THINGS, USERS,
     },
     operator::{Input, Operator},
     server::Server,
@@ -308,6 +308,13 @@ impl World {
             Event::Label(namespaces, key, value) => self.each(namespaces, |server| label(server, key, *value)),
             Event::Occupy(namespaces, thing) => self.each(namespaces, |server| occupy(server, *thing)),
             Event::Except(namespaces, things) => self.each(namespaces, |server| except(server, things)),
+            Event::ExceptUntil(namespaces, things) => {
+                let entries: Vec<String> = things.iter().map(|thing| thing.exception() + FUTURE).collect();
+                self.each(namespaces, |server| change_ends(server, |_| entries.join(",")));
+            }
+            Event::ExceptionsEnd(namespaces) => {
+                self.each(namespaces, |server| change_ends(server, |entries| entries.replace(FUTURE, PAST)));
+            }
             Event::Customise(namespaces) => self.each(namespaces, customise),
             Event::Tidy(namespaces) => self.each(namespaces, tidy),
             Event::Create(namespaces, class) => {
@@ -393,6 +400,15 @@ fn occupy(server: &mut Server, thing: Item) {
 fn except(server: &mut Server, things: &[Item]) {
     let text = (!things.is_empty()).then(|| things.iter().map(|it| it.exception()).collect::<Vec<_>>().join(","));
     server.patch(&Host::Namespace.identity(server.name), &json!({ "metadata": { "annotations": { EXCEPT: text } } }));
+}
+
+fn change_ends(server: &mut Server, change: impl Fn(&str) -> String) {
+    let stored = server.host(Host::Namespace).and_then(|it| it.json["metadata"]["annotations"][EXCEPT_UNTIL].as_str());
+    let text = Some(change(stored.unwrap_or_default())).filter(|text| !text.is_empty());
+    server.patch(
+        &Host::Namespace.identity(server.name),
+        &json!({ "metadata": { "annotations": { EXCEPT_UNTIL: text } } }),
+    );
 }
 
 fn customise(server: &mut Server) {

@@ -118,7 +118,28 @@ async fn a29_only_a_new_exception_that_matches_nothing_gets_a_warning() {
     };
 
     let warnings = allowed_with(&excepting("Role/old"), &excepting("Role/old,configmap/a,netpol/a")).await;
-    assert_eq!(warnings, [r#"the exception "netpol/a" matches no item of class team; did you mean NetworkPolicy/a?"#]);
+    assert_eq!(
+        warnings,
+        [
+            r#"the exception "netpol/a" matches no item of class team, which is right if a later edit adds that item; did you mean NetworkPolicy/a?"#
+        ]
+    );
+}
+
+#[tokio::test]
+async fn a29_only_a_new_end_that_is_unreadable_or_over_gets_a_warning() {
+    let until = |time: &str| {
+        let mut namespace = namespace("ours", "team", "dev");
+        namespace["metadata"]["annotations"]["nsclass.io/except-until"] = json!(format!("ConfigMap/a={time}"));
+        namespace
+    };
+    let (past, future) = (until("2020-01-01T00:00:00Z"), until("2999-01-01T00:00:00Z"));
+
+    assert!(allowed_with(&past, &past).await.is_empty() && allowed_with(&past, &future).await.is_empty());
+    for (new, words) in [(&past, "ended at 2020-01-01T00:00:00Z"), (&until("tomorrow"), "its time cannot be read")] {
+        let warnings = allowed_with(&future, new).await;
+        assert!(matches!(&warnings[..], [warning] if warning.contains(words)), "{warnings:?}");
+    }
 }
 
 #[tokio::test]

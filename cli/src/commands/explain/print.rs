@@ -110,7 +110,7 @@ fn exceptions(explanation: &Explanation, out: &mut Output) -> Result<()> {
         heading("Exceptions", out)?;
     }
     for exception in &explanation.exceptions {
-        out.line(format!("  {}: {}", one_line(&exception.object), exception.state.meaning()))?;
+        out.line(format!("  {}: {}", one_line(&exception.object), exception.meaning()))?;
     }
     Ok(())
 }

@@ -16,8 +16,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::{ClassSpec, NamespaceClassBinding},
+    class::exception,
     identity::ObjectIdentity,
-    names::EXCEPT_ANNOTATION,
     scope::WatchedNamespace,
     text::first_few,
 };
@@ -150,9 +150,9 @@ impl Edit {
         }
 
         let gets_first_class = class_of(namespace).is_none() && class_of(after).is_some();
-        let old_exceptions = namespace.annotations().get(EXCEPT_ANNOTATION);
-        let new_exceptions = after.annotations().get(EXCEPT_ANNOTATION);
-        gets_first_class || (old_exceptions.is_some() && old_exceptions != new_exceptions)
+        let may_end_exceptions =
+            |key: &str| namespace.annotations().get(key).is_some_and(|old| after.annotations().get(key) != Some(old));
+        gets_first_class || exception::ANNOTATIONS.into_iter().any(may_end_exceptions)
     }
 }
 

@@ -19,8 +19,8 @@ use tokio_util::sync::CancellationToken;
 use super::Scope;
 use crate::{
     names::{
-        ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, FINALIZER, GUARDED_PREFIX, INHERITED_ANNOTATION,
-        NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
+        ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, FINALIZER, GUARDED_PREFIX,
+        INHERITED_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
     },
     runtime::{FailureLog, watch_cluster},
     scope::{Change, Direction, Index, ScopeRule, WatchedNamespace},
@@ -165,7 +165,7 @@ fn is_needed_annotation(key: &str, value: &str) -> bool {
         return true;
     }
     // These annotations are kept at any length. Dropping a long list of exceptions would end the exceptions.
-    if key == EXCEPT_ANNOTATION || key == INHERITED_ANNOTATION {
+    if [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, INHERITED_ANNOTATION].contains(&key) {
         return true;
     }
     SHORT_ANNOTATIONS.contains(&key) && value.len() <= LONGEST_SHORT_VALUE

@@ -133,7 +133,7 @@ async fn read_namespaces(
 
         let labels = metadata.labels.unwrap_or_default();
         if labels.get(CLASS_LABEL).is_some_and(|class| !class.is_empty()) {
-            let exceptions = Exceptions::of(&labels, &metadata.annotations.unwrap_or_default());
+            let exceptions = Exceptions::of(&labels, &metadata.annotations.unwrap_or_default(), jiff::Timestamp::now());
             present.class_exceptions.insert(name.clone(), exceptions);
         }
 

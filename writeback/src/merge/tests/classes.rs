@@ -49,7 +49,11 @@ fn batch(versions: &[Option<Value>]) -> Work {
 }
 
 fn class_with_exceptions(entries: &str) -> Exceptions {
-    Exceptions::of(&BTreeMap::new(), &[(EXCEPT_ANNOTATION.to_owned(), entries.to_owned())].into())
+    Exceptions::of(
+        &BTreeMap::new(),
+        &[(EXCEPT_ANNOTATION.to_owned(), entries.to_owned())].into(),
+        jiff::Timestamp::UNIX_EPOCH,
+    )
 }
 
 #[test]

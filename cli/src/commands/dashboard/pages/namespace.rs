@@ -91,7 +91,7 @@ fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespac
         @if !explanation.exceptions.is_empty() {
             h2 { "Exceptions" }
             @for exception in &explanation.exceptions {
-                p { strong { (exception.object) } " " span.soft { (exception.state.meaning()) } }
+                p { strong { (exception.object) } " " span.soft { (exception.meaning()) } }
             }
         }
         (super::homes::claims(view, &explanation.claims))

@@ -18,7 +18,7 @@ use nsclass_shared::{
     class::{CompiledItem, rank::Rank},
     identity::ObjectIdentity,
     names::{FROM_ANNOTATION, RENDERED_ANNOTATION},
-    reconcile::namespace::{ClassState, Decision, Exceptions, Version, is_role_binding},
+    reconcile::namespace::{ClassState, Decision, Version, is_role_binding},
     scope::WatchedNamespace,
 };
 use serde_json::{Value, json};
@@ -97,8 +97,8 @@ impl Comparison<'_> {
             groups.add_labels(before, after, after);
         } else {
             groups.add_labels(anyway.namespace(), meanwhile.namespace(), then.namespace());
-            groups.writes[0].extend(writes(meanwhile, &anyway));
-            groups.writes[1].extend(writes(&then, &anyway));
+            groups.writes[0].extend(writes(meanwhile, &anyway, now));
+            groups.writes[1].extend(writes(&then, &anyway, now));
         }
 
         let interim = interim.filter(|interim| !interim.simulation.changes.is_empty());
@@ -414,13 +414,12 @@ fn newly_held_back<'s>(then: &'s Simulation<'_>, anyway: &Simulation<'_>) -> Vec
 }
 
 /// What a simulation does to guardrails.
-fn writes(simulation: &Simulation<'_>, anyway: &Simulation<'_>) -> Vec<Write> {
+fn writes(simulation: &Simulation<'_>, anyway: &Simulation<'_>, now: &Classes<'_>) -> Vec<Write> {
     let before = anyway.namespace();
     let after = simulation.namespace();
     let adopts = |object: &ObjectIdentity| {
         // When an exception ends, the class takes its object back.
-        Exceptions::of(before.labels(), before.annotations()).covers(&object.group_kind(), &object.name)
-            || simulation.creates_or_adopts(object)
+        now.exceptions(before).covers(&object.group_kind(), &object.name) || simulation.creates_or_adopts(object)
     };
 
     let guardrails = simulation.changes.iter().filter(|(object, _)| Topic::of(object).is_some());

@@ -15,7 +15,7 @@ use kube::ResourceExt;
 use nsclass_shared::{
     api::{Adoption, Drift, InventoryEntry, NamespaceClassBinding},
     identity::ObjectIdentity,
-    reconcile::namespace::{Exceptions, is_role_binding, suspension},
+    reconcile::namespace::{is_role_binding, suspension},
     scope::WatchedNamespace,
 };
 
@@ -211,7 +211,7 @@ impl Baseline {
             self.state.insert(&object, reduced(&object, &manifest), Some(&home));
         }
 
-        let exceptions = Exceptions::of(namespace.labels(), namespace.annotations());
+        let exceptions = now.exceptions(namespace);
         for (object, manifest) in manifests {
             let is_seen = cluster.has_all_role_bindings || cluster.objects.contains_key(&object);
             if is_role_binding(&object) && !is_seen && exceptions.covers(&object.group_kind(), &object.name) {

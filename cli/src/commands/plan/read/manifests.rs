@@ -11,7 +11,8 @@ use nsclass_manifests::appliers::{self, TOOLS};
 use nsclass_shared::{
     class::guarded::GuardedKeys,
     names::{
-        CLASS_LABEL, EXCEPT_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL, POD_SECURITY_LABEL, SUSPEND_ANNOTATION,
+        CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL,
+        POD_SECURITY_LABEL, SUSPEND_ANNOTATION,
     },
     scope::WatchedNamespace,
     text::{few, first_few},
@@ -316,7 +317,8 @@ impl<'a> Apply<'a> {
     }
 
     fn is_read_by_operator(&self, key: &str) -> bool {
-        self.guarded.contains(key) || [CLASS_LABEL, EXCEPT_ANNOTATION, SUSPEND_ANNOTATION].contains(&key)
+        self.guarded.contains(key)
+            || [CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, SUSPEND_ANNOTATION].contains(&key)
     }
 }
 

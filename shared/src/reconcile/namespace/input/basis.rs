@@ -17,13 +17,17 @@ use crate::{
     api::{Host, NamespaceClassBinding},
     catalog::{Catalog, ParsedClass, class_label, class_of, next_class, selecting},
     config::Settings,
-    names::{ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION},
+    names::{
+        ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION,
+        SUSPEND_ANNOTATION,
+    },
     rollout::undo::UndoMark,
     scope::{Verdict, WatchedNamespace},
 };
 
 /// The annotations that decide about removals. Those that templates use are never cached.
-const ANNOTATIONS: [&str; 4] = [SUSPEND_ANNOTATION, EXCEPT_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, SELECTED_ANNOTATION];
+const ANNOTATIONS: [&str; 5] =
+    [SUSPEND_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, SELECTED_ANNOTATION];
 
 /// A namespace, its binding, and the classes that these name.
 #[derive(Clone, Debug)]

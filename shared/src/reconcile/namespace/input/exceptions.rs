@@ -7,9 +7,11 @@ use std::{
     sync::Arc,
 };
 
+use jiff::Timestamp;
+
 use crate::{
     api::{Adoption, BindingStatus},
-    class::exception::{entries, names},
+    class::exception::{entries, names, unreadable_ends},
     identity::{GroupKind, ObjectIdentity},
     names::HOME_LABEL,
     reconcile::namespace::{
@@ -18,11 +20,15 @@ use crate::{
     },
 };
 
-/// The annotation `nsclass.io/except` of a namespace.
+/// The exceptions of a namespace at one time.
 #[derive(Clone, Debug, Default)]
 pub struct Exceptions {
-    /// Each has the form `KIND/NAME` or `KIND.GROUP/NAME`.
-    pub(crate) entries: BTreeSet<String>,
+    /// Those that are not over, each with its end if it has one. Each has the form `KIND/NAME` or `KIND.GROUP/NAME`.
+    pub(crate) entries: BTreeMap<String, Option<Timestamp>>,
+    /// Those whose time is over.
+    pub(crate) over: BTreeSet<String>,
+    /// A sentence for each whose time cannot be read.
+    pub(crate) unreadable: Vec<String>,
     /// Whether a claim has created the namespace. Its exceptions are then ignored.
     pub(crate) is_claimed: bool,
     /// The name of the namespace. An exception does not reach into another namespace, whose own binding decides who may
@@ -32,23 +38,43 @@ pub struct Exceptions {
 
 impl Exceptions {
     /// Reads them from the metadata of a namespace.
-    pub fn of(labels: &BTreeMap<String, String>, annotations: &BTreeMap<String, String>) -> Self {
-        let entries = entries(annotations).map(str::to_owned).collect();
-        Self { entries, is_claimed: labels.contains_key(HOME_LABEL), namespace: String::new() }
+    pub fn of(labels: &BTreeMap<String, String>, annotations: &BTreeMap<String, String>, now: Timestamp) -> Self {
+        let is_claimed = labels.contains_key(HOME_LABEL);
+        let (over, open): (Vec<_>, Vec<_>) = entries(annotations).into_iter().partition(|(_, end)| end.has_passed(now));
+        Self {
+            entries: open.into_iter().map(|(entry, end)| (entry.to_owned(), end.time())).collect(),
+            over: over.into_iter().map(|(entry, _)| entry.to_owned()).collect(),
+            unreadable: if is_claimed { Vec::new() } else { unreadable_ends(annotations) },
+            is_claimed,
+            namespace: String::new(),
+        }
+    }
+
+    /// The names of their objects, whatever the kind.
+    pub fn names(&self) -> BTreeSet<&str> {
+        self.entries.keys().filter_map(|entry| Some(entry.split_once('/')?.1)).collect()
+    }
+
+    /// When the next one ends.
+    pub(crate) fn next_end(&self) -> Option<Timestamp> {
+        self.entries.values().flatten().min().copied()
     }
 
     /// Whether this object is an exception.
     pub fn covers(&self, kind: &GroupKind, name: &str) -> bool {
-        !self.is_claimed && self.entries.iter().any(|entry| names(entry, kind, name))
+        !self.is_claimed && self.entries.keys().any(|entry| names(entry, kind, name))
     }
 
-    pub(crate) fn covers_object(&self, object: &ObjectIdentity) -> bool {
+    /// The same for an object that can be in another namespace.
+    pub fn covers_object(&self, object: &ObjectIdentity) -> bool {
         !self.entries.is_empty()
             && object.elsewhere(&self.namespace).is_none()
             && self.covers(&object.group_kind(), &object.name)
     }
 
-    pub(super) fn in_namespace(self, namespace: &str) -> Self {
+    /// Names their namespace, for [`Self::covers_object`].
+    #[must_use]
+    pub fn in_namespace(self, namespace: &str) -> Self {
         Self { namespace: namespace.to_owned(), ..self }
     }
 
@@ -103,7 +129,8 @@ mod tests {
     fn c77_an_exception_names_kind_and_name_and_has_no_effect_in_a_claimed_namespace() {
         let policy = GroupKind { group: "networking.k8s.io".into(), kind: "NetworkPolicy".into() };
         let covers = |labels: &BTreeMap<String, String>, text: &str| {
-            Exceptions::of(labels, &[(EXCEPT_ANNOTATION.to_owned(), text.to_owned())].into()).covers(&policy, "a.b")
+            Exceptions::of(labels, &[(EXCEPT_ANNOTATION.to_owned(), text.to_owned())].into(), Timestamp::UNIX_EPOCH)
+                .covers(&policy, "a.b")
         };
         for text in ["NetworkPolicy/a.b", "Role/x,\n networkpolicy/a.b ,", "NetworkPolicy.networking.k8s.io/a.b"] {
             assert!(covers(&BTreeMap::new(), text), "{text}");

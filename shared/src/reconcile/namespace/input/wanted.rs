@@ -32,10 +32,9 @@ use super::{
 use crate::{
     api::{NamespaceClassBinding, Revision},
     catalog::{Catalog, Successor, class_of, is_deselected, is_suspended, successor},
-    class::{CompiledClass, inputs::BadValue, rank::Rank, template::Variable},
+    class::{CompiledClass, exception, inputs::BadValue, rank::Rank, template::Variable},
     config::Settings,
     identity::ObjectIdentity,
-    names::EXCEPT_ANNOTATION,
     reconcile::namespace::{
         ClassState, Coverage, Desired, Exceptions, NamespaceFacts, NamespaceState, ObjectRef, Observed, Rendering,
         Search, Situation, Suspect, Suspended, Waiting, allows_removals,
@@ -242,7 +241,7 @@ impl<'a> Wanted<'a> {
         let own_revision = if applied_class.is_none() { self.own.as_ref() } else { None };
         let mut own_access = own_revision.and_then(|own| self.own_access(own, lookups, latest.as_deref()));
 
-        let exceptions = self.exceptions(lookups);
+        let exceptions = self.exceptions(lookups, now);
         let status = subject.binding.and_then(|binding| binding.status.as_ref());
         let state = requested.state.map(|(name, state)| (name, exceptions.taken_out_of(state, status)));
         let observed = self.observed(state, own_revision, lookups, runtime, now);
@@ -362,12 +361,12 @@ impl<'a> Wanted<'a> {
         }
     }
 
-    fn exceptions(&self, lookups: &Lookups<'_>) -> Exceptions {
+    fn exceptions(&self, lookups: &Lookups<'_>, now: Timestamp) -> Exceptions {
         let Some(namespace) = self.subject.namespace else { return Exceptions::default() };
         // What was looked up is newer. Keys that changed together with an exception must not reach its object.
-        let is_looked_up = lookups.annotations.contains_key(EXCEPT_ANNOTATION);
+        let is_looked_up = exception::ANNOTATIONS.iter().any(|key| lookups.annotations.contains_key(*key));
         let annotations = if is_looked_up { lookups.annotations } else { namespace.annotations() };
-        Exceptions::of(namespace.labels(), annotations).in_namespace(self.subject.name)
+        Exceptions::of(namespace.labels(), annotations, now).in_namespace(self.subject.name)
     }
 
     fn requests_another_class(&self) -> bool {

@@ -171,7 +171,9 @@ fn known_problems(situation: &Situation, intent: &Intent) -> Vec<Failure> {
             let of_class = rendering.partial.iter().map(|message| problem(Reason::ClassInvalid, message));
             let of_inputs = situation.keys.bad_values.iter().map(|bad| problem(Reason::RenderFailed, &bad.to_string()));
             let of_items = rendering.waiting.iter().chain(&rendering.left_out).map(Waiting::failure);
-            of_class.chain(of_inputs).chain(of_items).collect()
+            let of_exceptions =
+                situation.exceptions.unreadable.iter().map(|words| problem(Reason::RenderFailed, words));
+            of_class.chain(of_inputs).chain(of_items).chain(of_exceptions).collect()
         }
         _ => Vec::new(),
     }

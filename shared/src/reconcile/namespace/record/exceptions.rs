@@ -1,7 +1,9 @@
 //! The records of exceptions. The binding records an exception before its object is released, because only that record
 //! allows a later pass to take the object back (class.md C77).
 //!
-//! After its entry in the annotation is removed, the record is `Ending` until the object is ours again.
+//! After its entry in the annotation is removed or over, the record is `Ending` until the object is ours again.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
 use super::{
     Records,
@@ -62,15 +64,20 @@ impl Records {
             !is_claimed && (is_in_class || (!knows_class(intent) && was_ours()))
         };
         let (active, unused): (Vec<&str>, Vec<&str>) =
-            entries.iter().map(String::as_str).partition(|entry| is_active(entry));
-        let ended = released(status).filter(|entry| *is_claimed || !entries.contains(*entry));
+            entries.keys().map(String::as_str).partition(|entry| is_active(entry));
+        let ended = released(status).filter(|entry| *is_claimed || !entries.contains_key(*entry));
 
         let unused = unused.into_iter().take(MAX_UNUSED).map(|entry| Exception {
             object: entry.chars().take(LONGEST_UNUSED).collect(),
             state: if *is_claimed { Ignored } else { NoMatch },
+            until: entries[entry].map(Time),
         });
-        let active = active.into_iter().map(|entry| Exception { object: entry.to_owned(), state: Active });
-        let ended = ended.map(|entry| Exception { object: entry.to_owned(), state: Ending });
+        let active = active.into_iter().map(|entry| Exception {
+            object: entry.to_owned(),
+            state: Active,
+            until: entries[entry].map(Time),
+        });
+        let ended = ended.map(|entry| Exception { object: entry.to_owned(), state: Ending, until: None });
         active.chain(ended).chain(unused).collect()
     }
 

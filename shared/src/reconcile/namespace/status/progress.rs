@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use jiff::Timestamp;
 
 use crate::{
-    api::{BindingStatus, NamespaceClassBinding},
+    api::{BindingStatus, ExceptionState, NamespaceClassBinding},
     catalog::Successor,
     identity::ObjectIdentity,
     reason::Reason,
@@ -32,6 +32,9 @@ pub struct Progress {
     /// What the first grants wait for, in words.
     pub(crate) awaited: Option<String>,
     pub(crate) decisions: BTreeMap<ObjectIdentity, Decision>,
+    /// The exceptions whose time is over, and that were still active before the pass.
+    expiring: Vec<String>,
+    next_end_of_exception: Option<Timestamp>,
     now: Timestamp,
     early_end: Option<EarlyEnd>,
 }
@@ -43,10 +46,19 @@ enum EarlyEnd {
     BindingRefused,
 }
 
+fn is_active(binding: Option<&NamespaceClassBinding>, entry: &str) -> bool {
+    let mut recorded =
+        binding.and_then(|binding| binding.status.as_ref()).into_iter().flat_map(|status| &status.exceptions);
+    recorded.any(|exception| exception.object == entry && exception.state == ExceptionState::Active)
+}
+
 impl Progress {
     /// Before the first request.
     pub(crate) fn new(situation: &Situation) -> Self {
+        let was_active = |entry: &&String| is_active(situation.observed.binding.as_deref(), entry);
         Self {
+            expiring: situation.exceptions.over.iter().filter(was_active).cloned().collect(),
+            next_end_of_exception: situation.exceptions.next_end(),
             intent: situation.intent(),
             binding: situation.observed.binding.clone(),
             report: Report {
@@ -100,6 +112,16 @@ impl Progress {
     pub fn grants_left_behind(&self) -> Option<String> {
         let grants = self.left_behind.join("; ");
         (!grants.is_empty()).then(|| format!("no longer managed, and still in effect: {grants}"))
+    }
+
+    /// The exceptions whose time is over, and whose end this pass has recorded.
+    pub fn expired_exceptions(&self) -> impl Iterator<Item = &String> {
+        self.expiring.iter().filter(|entry| self.binding.is_some() && !is_active(self.binding.as_deref(), entry))
+    }
+
+    /// When the next exception ends, so that another pass is due. A plan does not look that far, so this is not in the report.
+    pub fn next_end_of_exception(&self) -> Option<Timestamp> {
+        self.next_end_of_exception.filter(|_| self.binding.is_some())
     }
 
     /// A sentence that says what the first grants wait for, if a failure makes them wait. It names only guardrails of
