@@ -1,9 +1,10 @@
 //! Simulates the operator in every namespace, with and without the change.
 //!
 //! `namespace` compares one namespace, and `groups` joins the results. `states` compares the guardrails of all
-//! namespaces. `timing` repeats the comparison for parts of the change. The other modules add notes.
+//! namespaces. `exceptions` compares what the operator leaves alone. `timing` repeats the comparison for parts of the change. The other modules add notes.
 
 mod canaries;
+mod exceptions;
 mod groups;
 mod keys;
 mod lists;
@@ -84,6 +85,7 @@ pub(super) fn compare<'a>(
         |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
     let items = std::mem::take(&mut groups.items);
     let mut report = groups.report(count_bindings, environment.settings.config.removals.pace_percent);
+    exceptions::compare(&mut report, cluster, edit, [&now, &next]);
     add_notes(&mut report, &canaries::Change { cluster, edit, environment, now: &now, next: &next, items: &items });
     Ok((report, next))
 }

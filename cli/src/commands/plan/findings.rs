@@ -3,6 +3,7 @@
 pub(super) mod access;
 pub(super) mod assumption;
 pub(super) mod effect;
+pub(super) mod exceptions;
 pub(super) mod network;
 pub(super) mod protection;
 pub(super) mod workloads;

@@ -13,6 +13,7 @@ use serde::Serialize;
 use super::findings::{
     access::{Access, Direction, LeftBehind},
     effect::{Action, Effect, WrongOrder},
+    exceptions::ExceptionFindings,
     network::{self, Network, NetworkChanges},
     protection::{PermissionShift, Protection},
     workloads::{Finding, Restrictions, Workloads},
@@ -130,6 +131,9 @@ pub(crate) struct Report {
     /// The parts of the change that must not be applied first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) wrong_orders: Vec<WrongOrder>,
+    /// What exceptions do to the change.
+    #[serde(skip_serializing_if = "ExceptionFindings::is_empty")]
+    pub(crate) exceptions: ExceptionFindings,
     /// What else to know.
     pub(crate) notes: Vec<String>,
 }

@@ -577,6 +577,7 @@ fn c39_c80_a_namespace_that_leaves_a_suspended_class_is_shown_as_suspended() {
 
 mod assumptions;
 mod canaries;
+mod exceptions;
 mod histories;
 mod keys;
 mod lost;

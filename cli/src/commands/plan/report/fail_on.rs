@@ -11,7 +11,7 @@ use crate::{alike::places, commands::plan::findings::network::Finding, guardrail
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(crate) enum FailOn {
-    /// An object cannot be applied
+    /// An object cannot be applied, or a class can reach it before its new exception does
     Blocked,
     /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, --check
     /// finds that an object is deleted and created again, a namespace loses its Pod Security level, a subject loses a
@@ -25,7 +25,8 @@ pub(crate) enum FailOn {
     /// namespace
     Network,
     /// An existing namespace loses allowed traffic, a role, a permission, a limit, the isolation of pods or a level of
-    /// Pod Security, or isolated pods are opened to everybody; also if that lasts only for a while
+    /// Pod Security, or isolated pods are opened to everybody; also if that lasts only for a while. Or an exception keeps access
+    /// that the change takes away
     Losses,
 }
 
@@ -149,6 +150,7 @@ fn blocked(report: &Report) -> Vec<String> {
     let items = report.blocked_items.iter();
     let mut causes: Vec<String> =
         items.map(|item| format!("NamespaceClass {}: {}", item.class, item.message)).collect();
+    causes.extend(report.exceptions.blocked());
 
     for Group { namespaces, effect } in &report.groups {
         let on_the_way = effect.earlier_revision.iter().flat_map(|earlier| &earlier.problems);
@@ -175,10 +177,13 @@ fn removals(report: &Report) -> Vec<String> {
     causes
 }
 
-/// Certain losses come first. `report.losses` begins with those of the network, whose lines call an opening an opening.
+/// What exceptions keep comes first, and then certain losses. `report.losses` begins with those of the network, whose
+/// lines call an opening an opening, and ends with those of exceptions.
 fn losses(report: &Report) -> Vec<String> {
     let of_network = report.network.iter().filter(|finding| finding.loss().is_some());
     let (possible, certain): (Vec<&Finding>, Vec<&Finding>) = of_network.partition(|finding| finding.may_be_cut());
-    let others = report.losses.iter().skip(possible.len() + certain.len()).cloned();
-    certain.into_iter().map(Finding::line).chain(others).chain(possible.into_iter().map(Finding::line)).collect()
+    let kept: Vec<String> = report.exceptions.losses().collect();
+    let others = report.losses.iter().skip(possible.len() + certain.len()).filter(|loss| !kept.contains(loss)).cloned();
+    let [certain, possible] = [certain, possible].map(|findings| findings.into_iter().map(Finding::line));
+    kept.iter().cloned().chain(certain).chain(others).chain(possible).collect()
 }

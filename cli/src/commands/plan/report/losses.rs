@@ -21,6 +21,7 @@ pub(crate) fn sum_up(report: &mut Report) {
     losses.extend(summary::lost_limits(report));
     let orders = report.wrong_orders.iter().filter(|order| order.is_loss);
     losses.extend(orders.map(|order| summary::wrong_order(report, order)));
+    losses.extend(report.exceptions.losses());
     report.losses = losses;
 
     report.losses_not_checked.clone_from(&report.network_not_checked);

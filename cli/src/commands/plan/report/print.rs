@@ -117,6 +117,7 @@ impl Layout<'_> {
         }
 
         for (title, entries) in [
+            ("Exceptions", report.exceptions.lines().map(|line| text(&line)).collect()),
             ("Pod Security", summary::fallen_levels(report).map(|line| text(&line)).collect()),
             ("Limits", summary::lost_limits(report).map(|line| text(&line)).collect()),
             ("Access", summary::access(report, self.most_entries == usize::MAX, text)),
@@ -258,6 +259,7 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
 /// Whether the change does something besides writing the objects of classes.
 fn has_other_effects(report: &Report) -> bool {
     !report.network.is_empty()
+        || !report.exceptions.is_empty()
         || !report.workloads.is_empty()
         || !report.permissions.is_empty()
         || !report.access.is_empty()

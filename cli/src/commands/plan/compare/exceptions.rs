@@ -1,0 +1,128 @@
+//! Compares what the class would give each excepted object before and after a change (class.md C77). A simulation does not
+//! show that, because the operator leaves these objects alone.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use kube::ResourceExt;
+use nsclass_shared::{
+    identity::ObjectIdentity, names::RENDERED_ANNOTATION, reconcile::namespace::is_role_binding,
+    scope::WatchedNamespace, text::first_few,
+};
+use serde_json::Value;
+
+use crate::{
+    commands::plan::{
+        change::{Cluster, Edit},
+        report::Report,
+    },
+    guardrails::{
+        grant::{Grant, is_role},
+        object::reduced,
+    },
+    preview::classes::{Classes, class_of},
+};
+
+type Manifests = BTreeMap<ObjectIdentity, Arc<Value>>;
+
+pub(super) fn compare(report: &mut Report, cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2]) {
+    for before in &cluster.namespaces {
+        let relabelled = edit.relabel(before);
+        let after = relabelled.as_ref().unwrap_or(before);
+        let exceptions = next.exceptions(after);
+        if exceptions.names().is_empty() || !next.is_in_scope(after) {
+            continue;
+        }
+
+        let name = before.name_any();
+        let manifests = |classes: &Classes<'_>, namespace: &WatchedNamespace| {
+            let namespace = classes.labelled(namespace);
+            let Some(class) = class_of(&namespace) else { return Manifests::new() };
+            let binding = cluster.bindings.get(&name).map(Arc::as_ref);
+            let mut all = classes.rendered(&classes.version(class, &namespace, binding), &namespace, binding);
+            all.retain(|object, _| exceptions.covers_object(object));
+            all
+        };
+        let old = manifests(now, before);
+        let new = manifests(next, after);
+        let note = |findings: &mut BTreeMap<String, BTreeSet<String>>, words: String| {
+            findings.entry(words).or_default().insert(name.clone());
+        };
+
+        if relabelled.is_some() && next.is_in_scope(before) {
+            let earlier = now.exceptions(before);
+            for (object, manifest) in manifests(next, before) {
+                if !earlier.covers_object(&object) && differs(old.get(&object), Some(&manifest)) {
+                    note(&mut report.exceptions.too_late, object.readable());
+                }
+            }
+        }
+
+        // A namespace that gets its first class with its exceptions has no edit.
+        let had_class = class_of(&now.labelled(before)).is_some();
+        let objects: BTreeSet<&ObjectIdentity> = old.keys().chain(new.keys()).collect();
+        for object in objects.into_iter().filter(|object| had_class && differs(old.get(object), new.get(object))) {
+            note(&mut report.exceptions.not_reached, object.readable());
+
+            let taken = &access(object, old.get(object)) - &access(object, new.get(object));
+            if !taken.is_empty() {
+                report.protection.needs.insert(object.kind.clone());
+                if let Some(words) = kept(object, taken, cluster, edit) {
+                    note(&mut report.exceptions.kept_access, words);
+                }
+            }
+        }
+    }
+}
+
+/// Our other marks, such as the name of the class, are no part of an edit.
+fn differs(old: Option<&Arc<Value>>, new: Option<&Arc<Value>>) -> bool {
+    let [old, new] = [old, new].map(|it| it.map(|manifest| &manifest["metadata"]["annotations"][RENDERED_ANNOTATION]));
+    old != new
+}
+
+/// What an object still gives of the access that is `taken` from its item, in words. Files need not have the object.
+fn kept(object: &ObjectIdentity, taken: BTreeSet<String>, cluster: &Cluster, edit: &Edit) -> Option<String> {
+    let (verb, kept) = match (edit.objects.get(object), cluster.objects.get(object)) {
+        (Some(of_files), _) => ("keeps", &taken & &access(object, of_files.as_ref())),
+        (None, None) if cluster.is_from_files => ("may keep", taken),
+        (None, live) => ("keeps", &taken & &access(object, live)),
+    };
+    let kept = first_few(kept, "; ");
+    (!kept.is_empty()).then(|| format!("the exception {} {verb} what the change takes away: {kept}", object.readable()))
+}
+
+/// Each role, permission or peer that a manifest gives, in words.
+fn access(object: &ObjectIdentity, manifest: Option<&Arc<Value>>) -> BTreeSet<String> {
+    let Some(manifest) = manifest.map(|manifest| reduced(object, manifest)) else { return BTreeSet::new() };
+    let mut all = BTreeSet::new();
+    if is_role_binding(object) {
+        all.extend(Grant::all_in(&manifest).into_iter().map(|Grant { subject, role }| format!("{role} of {subject}")));
+    } else if is_role(object) {
+        for rule in elements(&manifest["rules"]) {
+            for resource in texts(&rule["resources"]) {
+                all.extend(texts(&rule["verbs"]).map(|verb| format!("{verb} on {resource}")));
+            }
+        }
+    } else if object.kind == "NetworkPolicy" {
+        for (direction, field) in [("ingress", "from"), ("egress", "to")] {
+            for rule in elements(&manifest["spec"][direction]) {
+                let peers = rule[field].as_array().filter(|peers| !peers.is_empty());
+                let peers =
+                    peers.map_or(vec!["everybody".to_owned()], |peers| peers.iter().map(Value::to_string).collect());
+                all.extend(peers.into_iter().map(|peer| format!("traffic {field} {peer}")));
+            }
+        }
+    }
+    all
+}
+
+fn elements(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+fn texts(list: &Value) -> impl Iterator<Item = &str> {
+    elements(list).filter_map(Value::as_str)
+}

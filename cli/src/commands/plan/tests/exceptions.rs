@@ -1,0 +1,80 @@
+//! What the plan says about exceptions (class.md C77).
+
+use nsclass_shared::identity::ObjectIdentity;
+
+use super::*;
+use crate::{
+    commands::plan::report::{fail_on::FailOn, losses},
+    guardrails::object::identity,
+};
+
+const EXCEPT: &str = "nsclass.io/except";
+const UNTIL: &str = "nsclass.io/except-until";
+
+fn editors(groups: &[&str]) -> Value {
+    let subjects: Vec<Value> = groups.iter().map(|name| json!({ "kind": "Group", "name": name })).collect();
+    json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "editors" },
+        "roleRef": { "kind": "ClusterRole", "name": "edit" }, "subjects": subjects,
+    })
+}
+
+fn with(items: &[Value]) -> (String, DynamicObject) {
+    class("team", &json!({ "resources": items }))
+}
+
+fn vault(annotation: Option<(&str, &str)>) -> WatchedNamespace {
+    let mut vault = namespace("vault", &json!({ "nsclass.io/name": "team" }));
+    vault.annotations_mut().extend(annotation.map(|(key, entries)| (key.to_owned(), entries.to_owned())));
+    vault
+}
+
+fn live(groups: &[&str]) -> (ObjectIdentity, Arc<Value>) {
+    let mut binding = editors(groups);
+    binding["metadata"]["namespace"] = json!("vault");
+    (identity(&binding).unwrap(), binding.into())
+}
+
+#[test]
+fn c77_an_item_that_can_arrive_before_its_exception_is_blocked() {
+    let about = map("about", &json!({}));
+    let excepting = vault(Some((EXCEPT, "RoleBinding/editors")));
+    let is_blocked = |before: &WatchedNamespace, old: &[Value], new: &[Value]| {
+        let edit = Edit { namespaces: [("vault".to_owned(), excepting.clone())].into(), ..edit(with(new)) };
+        let report = Cluster::settled(&[with(old)], vec![before.clone()]).plan(&edit);
+        assert_eq!(text(&report).contains("Apply the Namespaces first"), FailOn::Blocked.found(&report).is_some());
+        FailOn::Blocked.found(&report).is_some()
+    };
+    let [without, staff, more] = [vec![about], vec![editors(&["staff"])], vec![editors(&["staff", "vendor"])]];
+
+    assert!(is_blocked(&vault(None), &without, &staff) && is_blocked(&vault(None), &staff, &more));
+    assert!(!is_blocked(&excepting, &without, &staff), "the exception is there already");
+    assert!(!is_blocked(&vault(None), &staff, &[staff.clone(), without.clone()].concat()), "another item changes");
+}
+
+#[test]
+fn c77_access_that_an_exception_keeps_is_the_first_loss_if_the_live_object_has_it() {
+    let found = |annotation, groups: &[&str]| {
+        let mut cluster = Cluster::settled(
+            &[with(&[editors(&["staff", "vendor"])])],
+            [teams(1), vec![vault(Some(annotation))]].concat(),
+        );
+        cluster.objects.extend([live(groups)]);
+        let mut report = cluster.plan(&edit(with(&[editors(&["staff"])])));
+        losses::sum_up(&mut report);
+        (
+            text(&report).contains("vault: the change does not reach RoleBinding editors"),
+            FailOn::Losses.found(&report).unwrap(),
+        )
+    };
+    let kept = "losses: vault: the exception RoleBinding editors keeps what the change takes away: ClusterRole edit of Group vendor";
+
+    for annotation in [(EXCEPT, "RoleBinding/editors"), (UNTIL, "RoleBinding/editors=2999-01-01T00:00:00Z")] {
+        let (is_named, losses) = found(annotation, &["vendor"]);
+        assert!(is_named && losses.starts_with(kept), "{losses}");
+        let (is_named, losses) = found(annotation, &["staff"]);
+        assert!(is_named && !losses.contains("exception"), "{losses}");
+    }
+    let (is_named, losses) = found((UNTIL, "RoleBinding/editors=1960-01-01T00:00:00Z"), &["vendor"]);
+    assert!(!is_named && !losses.contains("exception"), "{losses}");
+}
