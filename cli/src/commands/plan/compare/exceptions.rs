@@ -77,7 +77,7 @@ pub(super) fn compare(report: &mut Report, cluster: &Cluster, edit: &Edit, [now,
     }
 }
 
-/// Our other marks, such as the name of the class, are no part of an edit.
+/// Compares the hashes that the manifests carry.
 fn differs(old: Option<&Arc<Value>>, new: Option<&Arc<Value>>) -> bool {
     let [old, new] = [old, new].map(|it| it.map(|manifest| &manifest["metadata"]["annotations"][RENDERED_ANNOTATION]));
     old != new
