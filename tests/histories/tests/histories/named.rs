@@ -521,7 +521,7 @@ fn c50_c52_restored_grants_go_unless_their_item_fails_and_that_access_is_named()
         [Event::Backup, typo, Event::Recreate { namespace: "n3", from_backup: true, with_binding: false }],
     );
     let view = world.view("n3");
-    assert!(!view.things.contains_key(&Grant) && !view.things.contains_key(&UserA));
+    assert!(!view.things.contains_key(&Grant) && !view.things.contains_key(&UserA), "{:?}", view.facts());
     assert!(view.mentions("AccessRemains", "\"ops\""));
 }
 

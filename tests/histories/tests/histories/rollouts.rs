@@ -644,10 +644,11 @@ fn c131_without_a_canary_left_the_rollout_halts_until_a_new_one_has_passed_its_p
 }
 
 #[test]
-fn c131_a_rollout_that_never_had_a_canary_begins_with_its_steps() {
+fn c131_a_rollout_that_never_had_a_canary_waits_for_a_promotion() {
     let mut world = World::new(false, 0);
     world.play([Edit(1), Wait(PAUSE)]).play(CANARIES.map(Delete));
-    assert_eq!(world.play([Edit(2)]).step(), Some(1));
+    assert_eq!(world.play([Edit(2), Wait(PAUSE)]).step(), Some(0));
+    assert_eq!(world.play([Promote { full: false }]).step(), Some(1));
 }
 
 #[test]

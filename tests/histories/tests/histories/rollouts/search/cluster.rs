@@ -189,7 +189,6 @@ impl Simulator {
     fn write(&self, operator: &mut Operator, version: u8, is_paused: bool) {
         let pause = format!("{PAUSE}s");
         let mut annotations = json!({ OWNER: "{{ .Namespace.Labels.owner }}", "size": "{{ .Inputs.size }}" });
-        annotations["nsclass.io/drift"] = json!("Ignore");
         if self.waits_for_health {
             annotations["nsclass.io/wait-for"] = json!("Ready");
             annotations["nsclass.io/wait-timeout"] = json!(pause);
@@ -203,7 +202,7 @@ impl Simulator {
         let inputs = json!({ "size": { "enum": ["small"], "default": "small" } });
         operator.classes.write(
             "one",
-            json!({ "rollout": rollout, "inputs": inputs, "resources": [quota] }),
+            json!({ "drift": "Ignore", "rollout": rollout, "inputs": inputs, "resources": [quota] }),
             operator.now,
         );
     }
