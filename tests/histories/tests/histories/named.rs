@@ -514,14 +514,14 @@ fn c45_a_restored_object_elsewhere_is_not_deleted_with_the_earlier_namespace() {
 
 #[test]
 fn c50_c52_restored_grants_go_unless_their_item_fails_and_that_access_is_named() {
-    let mut world = world(spec(&[Grant, Level, UserA, Crew]));
-    let typo = Event::Write("one", Spec { mistake: Some((Crew, Mistake::Role)), ..spec(&[Crew]) });
+    let mut world = world(spec(&[Grant, Level, Policy, Map, Crew]));
+    let typo = Event::Write("one", Spec { mistake: Some((Crew, Mistake::Role)), ..spec(&[Level, Policy, Map, Crew]) });
     play(
         &mut world,
         [Event::Backup, typo, Event::Recreate { namespace: "n3", from_backup: true, with_binding: false }],
     );
     let view = world.view("n3");
-    assert!(!view.things.contains_key(&Grant) && !view.things.contains_key(&UserA), "{:?}", view.facts());
+    assert!(!view.things.contains_key(&Grant));
     assert!(view.mentions("AccessRemains", "\"ops\""));
 }
 
