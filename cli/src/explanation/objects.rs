@@ -4,10 +4,7 @@
 //! them. If the user may not read the binding, [`labelled`] finds the objects by their **marks**: the labels that the
 //! operator sets on them. [`excepted`] and [`all_of`] add unmanaged objects that affect access and quotas.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-};
+use std::{collections::BTreeMap, fmt};
 
 use anyhow::Result;
 use futures::{StreamExt, stream};

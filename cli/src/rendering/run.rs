@@ -324,8 +324,8 @@ impl<'a> Run<'a> {
             };
             let messages: Vec<String> = wrong.iter().map(|it| self.message(&it.finding)).collect();
             let names: Vec<&String> = wrong.iter().map(|it| &it.namespace).collect();
-            let named: Vec<_> = names.iter().copied().zip(messages.iter().map(String::as_str)).collect();
-            let general = alike::general(&named);
+            let variants: Vec<_> = names.iter().copied().zip(messages.iter().map(String::as_str)).collect();
+            let general = alike::general(&variants);
             let text =
                 format!("{}: NamespaceClass {class}, in {}: {general}", document.place(&path), alike::places(&names));
             self.say_as(&first.finding, &text);

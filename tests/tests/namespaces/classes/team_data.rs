@@ -57,7 +57,7 @@ async fn c33_if_equal_takes_over_only_what_it_does_not_change() -> Result<()> {
         annotated(config_map("equal", &json!({ "k": "v" })), "kustomize.toolkit.fluxcd.io/prune", "disabled");
     let spec = class("IfEqual", &[protected, config_map("other", &json!({ "k": "v" }))]);
 
-    world.class("std", json!({})).await?;
+    world.class("std", json!({ "namespaceMetadata": { "labels": { "a": "b" } } })).await?;
     world.join("pay", "std").await?;
     world.ready("pay", "std").await?;
     for flag in ["--check", "--adopt"] {
@@ -97,7 +97,7 @@ async fn c33_what_if_equal_took_over_is_released_unless_it_is_a_guardrail_or_its
         .await?;
 
     // The record counts, and not today's setting.
-    edit(&world, json!({ "adoption": "Refuse" })).await?;
+    edit(&world, json!({ "adoption": "Refuse", "namespaceMetadata": { "labels": { "a": "b" } } })).await?;
     ensure_maps(&world, "pay", &["found"]).await?;
     ensure_released(&world, "found", &content).await?;
     ensure!(quotas.get_opt("compute").await?.is_none(), "the quota stays");

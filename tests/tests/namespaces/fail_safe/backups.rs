@@ -89,7 +89,8 @@ async fn c44_c71_c72_a_restore_keeps_what_tenants_wrote_and_a_halt_outlives_its_
     ensure!(value().await? == "tenant", "the restored content is lost");
 
     nsclass(&new, &["rollout", "resume", &world.name("std")]).await?;
-    nsclass(&new, &["rollout", "status", "--watch=false", &world.name("std")]).await?;
+    lacks_the_edit(&world).await?;
+    nsclass(&new, &["rollout", "promote", &world.name("std")]).await?;
     eventually("the rollout goes on", async || Ok(maps(&world, "pay").get("new").await?)).await?;
     ensure!(value().await? == "tenant", "the restored content is lost");
     Ok(())

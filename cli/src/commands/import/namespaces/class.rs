@@ -145,7 +145,7 @@ impl Class {
     pub(super) fn new(name: &str, items: &[Item<'_>], places: &[&Place]) -> Result<Self> {
         let mut text = format!(
             "apiVersion: nsclass.io/v1alpha1\nkind: NamespaceClass\nmetadata: {{ name: {} }}\nspec:\n  adoption: IfEqual\n  \
-             # The objects stay when a namespace leaves the class. When you have moved for good, set Refuse above and Delete here.\n  \
+             # The objects stay when a namespace leaves the class. When you have moved for good, set Delete here.\n  \
              onDelete: Orphan",
             flow(&json!(name))
         );

@@ -123,7 +123,7 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
     metadata: { name: team }
     spec:
       adoption: IfEqual
-      # The objects stay when a namespace leaves the class. When you have moved for good, set Refuse above and Delete here.
+      # The objects stay when a namespace leaves the class. When you have moved for good, set Delete here.
       onDelete: Orphan
       inputs:
         admin-groups: { type: list, required: true }
