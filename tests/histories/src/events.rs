@@ -130,9 +130,12 @@ fn of_people() -> impl Strategy<Value = Event> {
         THINGS.into_iter().filter(|thing| ![Item::Level, Item::PullSecret, Item::Project].contains(thing)).collect();
     let exceptions = prop_oneof![Just(Vec::new()), subsequence(objects.clone(), 1..=3), subsequence(objects, 6..=11)];
     prop_oneof![
-        4 => (namespaces(all), exceptions.clone()).prop_map(|(namespaces, things)| Event::Except(namespaces, things)),
-        2 => (namespaces(all), exceptions).prop_map(|(namespaces, things)| Event::ExceptUntil(namespaces, things)),
-        2 => namespaces(all).prop_map(Event::ExceptionsEnd),
+        5 => (namespaces(all), exceptions).prop_map(|(namespaces, things)| match namespaces.len() {
+            // The exceptions of the larger groups have an end.
+            ..=3 => Event::Except(namespaces, things),
+            _ if things.is_empty() => Event::ExceptionsEnd(namespaces),
+            _ => Event::ExceptUntil(namespaces, things),
+        }),
         2 => namespaces(all).prop_map(Event::Customise),
         8 => (select(vec!["base", "one", "one", "two"]), spec()).prop_map(|(class, spec)| Event::Write(class, spec)),
         2 => class().prop_map(Event::Orphan),

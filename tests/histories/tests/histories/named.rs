@@ -546,3 +546,13 @@ fn c50_a_class_that_is_being_left_gives_no_other_role_and_locks_nobody_out() {
     play(&mut world, [label(CLASS, "one")]);
     assert_eq!(world.view("n1").role(), Some("edit"));
 }
+
+#[test]
+fn c77_an_exception_that_is_over_gives_its_object_back_unless_it_is_also_in_the_first_list() {
+    let mut world = world(spec(&[Policy, Map]));
+    play(&mut world, [Event::ExceptUntil(vec!["n0"], vec![Policy, Map]), Event::Except(vec!["n0"], vec![Map])]);
+    assert!(world.view("n0").has_unmanaged(Policy));
+    play(&mut world, [Event::Customise(vec!["n0"]), Event::NewLeader, Event::ExceptionsEnd(vec!["n0"])]);
+    assert_eq!(world.view("n0").managed.get(&Policy), world.view("n1").managed.get(&Policy));
+    assert!(!world.view("n0").managed.contains_key(&Map));
+}

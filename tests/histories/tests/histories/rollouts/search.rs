@@ -201,7 +201,7 @@ impl Model {
 
     fn may_spread(&self) -> bool {
         let is_overridden = self.is_promoted || self.finished.contains(&self.edit);
-        !self.has_escaped && (self.trial == Trial::Passed || is_overridden)
+        !self.has_escaped && (!self.is_at_first_step || self.trial == Trial::Passed || is_overridden)
     }
 }
 
