@@ -57,8 +57,11 @@ impl NamespaceSummary {
             !status.requested_class.is_empty() && status.requested_class != binding.spec.class_name
         });
         let inventory = status.into_iter().flat_map(|status| &status.inventory);
+        let of_objects = inventory.filter_map(|entry| Some((entry.left_out?, entry.identity().readable())));
+        let exceptions = status.into_iter().flat_map(|status| &status.exceptions);
+        let of_exceptions = exceptions.filter_map(|it| Some((it.left_out?, format!("the exception {}", it.object))));
         Self {
-            left_out: inventory.filter_map(|entry| Some((entry.left_out?, entry.identity().readable()))).collect(),
+            left_out: of_objects.chain(of_exceptions).collect(),
             revision: status.and_then(|status| status.revision).filter(|_| !is_switching),
             failing_since: status.and_then(|status| status.failing_since),
             is_losing: binding.is_losing(),

@@ -393,12 +393,31 @@ async fn c131_a_canary_that_leaves_out_an_edited_value_has_not_tried_the_edit() 
     }
 
     world.class("std", spec("2", "3")).await?;
-    rolled_out(&world, "RolloutHalted", "keeps its own value in ConfigMap a").await?;
+    rolled_out(&world, "RolloutHalted", "has left an edited value out of ConfigMap a").await?;
     let replacing = world.class("std", spec("2", "4")).await?;
     follows(&world, "canary", &replacing).await?;
-    rolled_out(&world, "RolloutHalted", "keeps its own value in ConfigMap a").await?;
+    rolled_out(&world, "RolloutHalted", "has left an edited value out of ConfigMap a").await?;
 
     world.namespace("other").of_class("std").label("var.nsclass.io/stage", "canary").create().await?;
     follows(&world, "prod", &replacing).await?;
     Ok(())
+}
+
+#[tokio::test]
+async fn c131_a_canary_has_not_tried_the_edit_of_its_exception() -> Result<()> {
+    let world = Stage::open("c131-excepted").await?;
+    let spec = |excepted: &str, other: &str| {
+        let items = [config_map("a", &json!({ "v": excepted })), config_map("b", &json!({ "v": other }))];
+        json!({ "resources": items, "rollout": rollout("0s") })
+    };
+    let class = world.class("std", spec("1", "1")).await?;
+    let canary = world.namespace("canary").of_class("std").label("var.nsclass.io/stage", "canary");
+    canary.annotation("nsclass.io/except", "ConfigMap/a").create().await?;
+    world.namespace("prod").of_class("std").create().await?;
+    follows(&world, "canary", &class).await?;
+    follows(&world, "prod", &class).await?;
+
+    follows(&world, "prod", &world.class("std", spec("1", "2")).await?).await?;
+    world.class("std", spec("2", "2")).await?;
+    rolled_out(&world, "RolloutHalted", "has left an edited value out of the exception ConfigMap/a").await.map(drop)
 }

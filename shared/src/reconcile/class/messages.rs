@@ -100,7 +100,7 @@ impl Messages<'_> {
             match (failed, self.standing.left_out(canary, self.facts)) {
                 (Some(item), _) if has_edit => format!("{namespace} cannot apply {}", with_reason(item)),
                 (_, Some(object)) if has_edit => {
-                    format!("{namespace} keeps its own value in {object}, in place of the edited one")
+                    format!("{namespace} has left an edited value out of {object}")
                 }
                 _ if canary.has_left_scope() => format!("{namespace} has left the scope"),
                 _ => format!("{namespace} is not updated ({reason})"),

@@ -86,7 +86,11 @@ impl Exceptions {
         if let ClassState::Accepted(_, rendering) = &mut class
             && has_exceptions
         {
-            let Rendering { desired, waiting, left_out, account, excepted, .. } = Arc::make_mut(rendering);
+            let Rendering { desired, waiting, left_out, account, excepted, excepted_hashes, .. } =
+                Arc::make_mut(rendering);
+            let covered = desired.iter().filter(|object| self.covers_object(&object.identity));
+            excepted_hashes.extend(covered.map(|object| (object.identity.clone(), object.hash.clone())));
+
             // Returns whether the object stays in the rendering. If not, it is recorded in `excepted`.
             let mut keep_or_record = |kind: GroupKind, name: &str| {
                 let is_excepted = self.covers(&kind, name);

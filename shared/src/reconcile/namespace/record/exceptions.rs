@@ -13,7 +13,7 @@ use crate::{
     api::{
         BindingStatus, Exception,
         ExceptionState::{Active, Ending, Ignored, NoMatch},
-        Host,
+        Host, Revision,
     },
     class::exception::names,
     identity::ObjectIdentity,
@@ -70,14 +70,17 @@ impl Records {
         let unused = unused.into_iter().take(MAX_UNUSED).map(|entry| Exception {
             object: entry.chars().take(LONGEST_UNUSED).collect(),
             state: if *is_claimed { Ignored } else { NoMatch },
+            left_out: None,
             until: entries[entry].map(Time),
         });
         let active = active.into_iter().map(|entry| Exception {
             object: entry.to_owned(),
             state: Active,
+            left_out: left_out(entry, situation, intent),
             until: entries[entry].map(Time),
         });
-        let ended = ended.map(|entry| Exception { object: entry.to_owned(), state: Ending, until: None });
+        let ended =
+            ended.map(|entry| Exception { object: entry.to_owned(), state: Ending, left_out: None, until: None });
         active.chain(ended).chain(unused).collect()
     }
 
@@ -113,6 +116,19 @@ impl Records {
     pub(crate) fn ends_exception(&self, intent: &Intent) -> bool {
         intent.rendering().is_some() && self.exceptions.iter().any(|exception| exception.state == Ending)
     }
+}
+
+/// In a canary: the last revision that has edited the item of this exception, and that it has therefore not tried
+/// (class.md C131).
+fn left_out(entry: &str, situation: &Situation, intent: &Intent) -> Option<Revision> {
+    let status = situation.observed.status()?;
+    let is_edited = |(object, hash): &(ObjectIdentity, String)| {
+        let is_same = |previous: &Desired| previous.identity == *object && previous.hash == *hash;
+        names_object(entry, object) && !situation.edit.previous.iter().any(is_same)
+    };
+    let arriving = situation.edit.of_canary.filter(|due| status.revision.is_some_and(|had| had != *due));
+    let edit = arriving.filter(|_| intent.rendering().is_some_and(|class| class.excepted_hashes.iter().any(is_edited)));
+    edit.or_else(|| status.exceptions.iter().find(|stored| stored.object == entry)?.left_out)
 }
 
 /// Whether all objects of the class are known by kind and name.

@@ -340,7 +340,7 @@ fn c131_a_canary_that_keeps_its_own_value_halts_the_rollout() {
 
     assert_eq!(simulator.namespace(state.cluster, Name::Production).version, Some(0));
     let halt = simulator.class(state.cluster).status.halt().unwrap();
-    assert!(halt.contains("n0 keeps its own value in ResourceQuota compute"), "{halt}");
+    assert!(halt.contains("n0 has left an edited value out of ResourceQuota compute"), "{halt}");
 }
 
 const ONE_CANARY: [Name; 2] = [Name::Canary, Name::Production];
