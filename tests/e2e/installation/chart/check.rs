@@ -36,7 +36,7 @@ pub(super) async fn before(cp: &ControlPlane) -> Result<()> {
 
 pub(super) async fn installed(cp: &ControlPlane, world: &World) -> Result<()> {
     let said = check(cp, &Identity::Admin, &[], 0).await?;
-    ensure!(said.lines().filter(|line| line.starts_with("ok ")).count() == 11, "{said}");
+    ensure!(said.lines().filter(|line| line.starts_with("ok ")).count() == 12, "{said}");
 
     let roles = Api::<ClusterRole>::all(cp.admin());
     let set_rules = async |value| {

@@ -47,7 +47,9 @@ fn every_documented_combination_renders_a_valid_configuration() -> Result<()> {
 #[test]
 fn the_rendered_configuration_has_every_field_with_its_default() -> Result<()> {
     let rendered = settings(&Rendered::with(&[])?)?.config;
-    let own = Config::default();
+    let mut own = Config::default();
+    // The label is written for a policy that only the chart installs.
+    own.controller.mark_protected = true;
     let certificates = own.certificates.clone();
     ensure!(rendered == own, "the chart has\n{rendered}\nand the processes have\n{own}");
     ensure!(certificates.service == "nsclass-webhook", "{}", certificates.service);
