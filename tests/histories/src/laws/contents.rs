@@ -32,7 +32,9 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
             && object.is_some_and(crate::server::Object::is_marked)
             && before.things[thing] != "theirs";
         let is_same = after.things.get(thing) == before.things.get(thing);
-        reconcile.law(Law::NoTakeover, !adopts && !is_ours, is_same);
+        // A grant with our marks goes if its class lacks it (C52).
+        let is_revoked = GRANTS.contains(thing) && before.marked.contains(thing) && object.is_none();
+        reconcile.law(Law::NoTakeover, !adopts && !is_ours && !is_revoked, is_same);
     }
     check_whole(reconcile);
     // If the API server refuses the manifest, or its role is missing, subjects are only withdrawn. Another law checks that (C50).

@@ -49,7 +49,9 @@ impl Reconcile<'_> {
 
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Reconcile { world, model, before, after, .. } = reconcile;
-    let is_ours = |thing| before.managed.contains_key(&thing);
+    // A grant with our marks is recorded when it is found (C52).
+    let is_ours =
+        |thing| before.managed.contains_key(&thing) || (GRANTS.contains(&thing) && before.marked.contains(&thing));
     reconcile.law(Law::DeletesOnlyItsOwn, before.things != before.managed, reconcile.lost().all(is_ours));
     let waits = after.says("RemovalsWaiting", "True");
     let may_go = |thing| GRANTS.contains(&thing) && reconcile.waits_for_failed_successor() && !is_large(reconcile);
