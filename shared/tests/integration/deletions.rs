@@ -1,21 +1,22 @@
 //! Checks that the product cannot forget the UID of a deletion, or take any 404 for an absence.
 
-use std::{fs, path::Path};
+use std::fs;
+
+use crate::workspace;
+
+/// The members in these folders run the product, and are no part of it.
+const NOT_THE_PRODUCT: [&str; 4] = ["demo", "testkit", "tests", "xtask"];
 
 /// The source files of the product that contain this text.
 fn files_with(text: &str) -> Vec<String> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let mut open =
-        ["cli", "controller", "shared", "webhook", "writeback"].map(|name| root.join(name).join("src")).to_vec();
-
-    let mut files = Vec::new();
-    while let Some(path) = open.pop() {
-        if path.is_dir() {
-            open.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
-        } else if path.extension().is_some_and(|end| end == "rs") && fs::read_to_string(&path).unwrap().contains(text) {
-            files.push(path.strip_prefix(root).unwrap().display().to_string());
-        }
-    }
+    let is_product = |member: &&String| !NOT_THE_PRODUCT.contains(&member.split('/').next().unwrap());
+    let mut files: Vec<String> = workspace::members()
+        .iter()
+        .filter(is_product)
+        .flat_map(|member| workspace::sources(member))
+        .filter(|path| fs::read_to_string(path).unwrap().contains(text))
+        .map(|path| path.strip_prefix(workspace::root()).unwrap().display().to_string())
+        .collect();
     files.sort();
     files
 }

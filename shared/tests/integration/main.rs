@@ -14,3 +14,4 @@ mod lease_world;
 mod modules;
 mod promises;
 mod versions;
+mod workspace;

@@ -1,75 +1,133 @@
 //! The modules of a crate must not have circular imports, at any level.
 //!
 //! Only siblings are compared. An import in a submodule counts for each module above it, and a module may use its parent.
+//! A name that a module only passes on counts for the module that defines it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
-    path::Path,
 };
 
-const CRATES: [&str; 8] = ["certs", "cli", "controller", "manifests", "shared", "testkit", "webhook", "writeback"];
+use crate::workspace;
 
-/// The source of each module, by its path below the crate root.
-type Sources = BTreeMap<Vec<String>, String>;
+/// The path of a module or an item, below the root of its crate.
+type ItemPath = Vec<String>;
+/// The source of each module.
+type Sources = BTreeMap<ItemPath, String>;
 /// The siblings that each module imports.
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
 #[test]
 fn there_are_no_circular_imports() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let of_crate = |name: &'static str| {
-        let mut sources = Sources::new();
-        read(&root.join(name).join("src"), &[], &mut sources);
-        (name, circles(&sources))
-    };
-    let found: Vec<_> = CRATES.into_iter().map(of_crate).filter(|(_, circles)| !circles.is_empty()).collect();
+    let mut found = BTreeMap::new();
+    for member in workspace::members() {
+        let circles = circles(imports(&read(&member)));
+        if !circles.is_empty() {
+            found.insert(member, circles);
+        }
+    }
     assert!(found.is_empty(), "these modules import each other: {found:#?}");
 }
 
 #[test]
 fn a_circle_below_the_top_level_is_found() {
-    let sources = [
+    let circles = circles_in(&[
         ("a::b", "use super::{c::{X, Y}, Parent};"),
         ("a::c", ""),
         ("a::c::d", "fn f() { crate::a::b::g() }"),
         ("a::e", "use super::b;"),
-    ];
-    let sources = sources.map(|(path, code)| (path.split("::").map(str::to_owned).collect(), code.to_owned()));
-    assert_eq!(circles(&sources.into()).into_keys().collect::<Vec<_>>(), ["a::b", "a::c"]);
+    ]);
+    assert_eq!(circles, ["a::b", "a::c"]);
 }
 
-/// Adds the code of the modules in a directory, without tests and comments.
-fn read(directory: &Path, parent: &[String], sources: &mut Sources) {
-    for entry in fs::read_dir(directory).unwrap() {
-        let path = entry.unwrap().path();
-        let name = path.file_stem().unwrap().to_str().unwrap();
-        if name.ends_with("tests") || ["laws", "enumeration", "testing", "lib", "main", "bin"].contains(&name) {
+#[test]
+fn a_circle_through_a_re_export_is_found() {
+    let circles = circles_in(&[
+        ("a", "pub use b::X; pub(crate) use c::{d::Y, Z};"),
+        ("a::b", "use crate::a::Y;"),
+        ("a::c", "use super::X;"),
+        ("a::c::d", ""),
+    ]);
+    assert_eq!(circles, ["a::b", "a::c"]);
+}
+
+fn circles_in(modules: &[(&str, &str)]) -> Vec<String> {
+    let source = |(path, code): &(&str, &str)| (path.split("::").map(str::to_owned).collect(), (*code).to_owned());
+    circles(imports(&modules.iter().map(source).collect())).into_keys().collect()
+}
+
+/// The code of the modules of a member, without tests and comments.
+fn read(member: &str) -> Sources {
+    let directory = workspace::root().join(member).join("src");
+    let is_left_out =
+        |name: &String| name.ends_with("tests") || ["laws", "enumeration", "testing", "main", "bin"].contains(&&**name);
+
+    let mut sources = Sources::new();
+    for file in workspace::sources(member) {
+        let relative = file.strip_prefix(&directory).unwrap().with_extension("");
+        let names = relative.iter().map(|name| name.to_str().unwrap().to_owned());
+        let module: ItemPath = names.filter(|name| name != "lib").collect();
+        if module.iter().any(is_left_out) {
             continue;
         }
-        let module = [parent, &[name.to_owned()]].concat();
-        if path.is_dir() {
-            read(&path, &module, sources);
-        } else if path.extension().is_some_and(|end| end == "rs") {
-            let text = fs::read_to_string(&path).unwrap();
-            let product = text.split("\n#[cfg(test)]\nmod tests {").next().unwrap();
-            sources.insert(module, product.lines().filter_map(|line| line.split("//").next()).collect());
-        }
+
+        let text = fs::read_to_string(&file).unwrap();
+        let product = text.split("\n#[cfg(test)]\nmod tests {").next().unwrap();
+        let lines: Vec<&str> = product.lines().filter_map(|line| line.split("//").next()).collect();
+        sources.insert(module, lines.join(" "));
     }
+    sources
 }
 
-/// The imports that are part of a circle.
-fn circles(sources: &Sources) -> Imports {
+fn imports(sources: &Sources) -> Imports {
+    let origins = origins(sources);
     let mut imports = Imports::new();
     for (module, code) in sources {
         let starts = code.match_indices("crate::").chain(code.match_indices("super::"));
         for (at, _) in starts.filter(|(at, _)| !code[..*at].ends_with("::")) {
             for path in paths(&mut &code[at..], module.clone()) {
+                let path = definition(path, &origins);
                 let Some(fork) = module.iter().zip(&path).position(|(ours, theirs)| ours != theirs) else { continue };
                 imports.entry(module[..=fork].join("::")).or_default().insert(path[..=fork].join("::"));
             }
         }
     }
+    imports
+}
+
+/// Where each name comes from that a module brings in with `use`.
+fn origins(sources: &Sources) -> BTreeMap<ItemPath, ItemPath> {
+    let mut origins = BTreeMap::new();
+    for (module, code) in sources {
+        for (at, keyword) in format!(" {code}").match_indices(" use ") {
+            for origin in paths(&mut &code[at + keyword.len() - 1..], module.clone()) {
+                let Some((last, parent)) = origin.split_last() else { continue };
+                let name = [module.as_slice(), std::slice::from_ref(last)].concat();
+                let is_of_another_module = parent != module && sources.contains_key(parent);
+                // A function can have the name of its module.
+                if is_of_another_module && !sources.contains_key(&name) {
+                    origins.insert(name, origin);
+                }
+            }
+        }
+    }
+    origins
+}
+
+/// Follows a path through re-exports.
+fn definition(mut path: ItemPath, origins: &BTreeMap<ItemPath, ItemPath>) -> ItemPath {
+    // `as` is not read, so a renamed import can seem to lead back to itself.
+    let mut seen = BTreeSet::new();
+    while let Some(origin) = (1..=path.len()).find_map(|length| origins.get(&path[..length]))
+        && seen.insert(origin)
+    {
+        path.clone_from(origin);
+    }
+    path
+}
+
+/// The imports that are part of a circle.
+fn circles(mut imports: Imports) -> Imports {
     loop {
         let before = imports.clone();
         imports.retain(|module, imported| {
