@@ -8,7 +8,7 @@ mod handover;
 use std::fmt;
 
 use nsclass_manifests::appliers::{ARGO_CD, FLUX, FLUX_HELM, HELM, Tool};
-use nsclass_shared::reconcile::namespace::adoption::{ARGO_CD_PROTECTIONS, FLUX_PROTECTIONS};
+use nsclass_reconcile::live::adoption::{ARGO_CD_PROTECTIONS, FLUX_PROTECTIONS};
 use serde::Serialize;
 use serde_json::Value;
 

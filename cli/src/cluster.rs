@@ -8,7 +8,8 @@ use kube::{
     Api, Client,
     api::{DynamicObject, GetParams, Request},
 };
-use nsclass_shared::{runtime::KeepManagedFields, scope::WatchedNamespace};
+use nsclass_runtime::KeepManagedFields;
+use nsclass_shared::scope::WatchedNamespace;
 
 use crate::pages;
 

@@ -6,7 +6,7 @@ use std::{path::PathBuf, process::Stdio, sync::OnceLock, time::Duration};
 use anyhow::Result;
 use http::{Request, Response, StatusCode, header::RETRY_AFTER};
 use kube::{Client, Config, client::Body};
-use nsclass_shared::runtime::{ClusterChoice, FoundCluster, client_of, ensure_supported};
+use nsclass_runtime::{ClusterChoice, FoundCluster, client_of, ensure_supported};
 use tokio::sync::OnceCell;
 use tower::BoxError;
 

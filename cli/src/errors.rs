@@ -1,6 +1,6 @@
 //! Describes the error that ends a command (class.md C85).
 
-use nsclass_shared::runtime::sentence;
+use nsclass_runtime::sentence;
 
 use crate::connection;
 

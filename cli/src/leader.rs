@@ -5,11 +5,8 @@ use std::time::Duration;
 use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
 use kube::{Api, Client};
-use nsclass_shared::{
-    lease::RefusedWatch,
-    names::controller_lease,
-    runtime::{GetIfExists, sentence},
-};
+use nsclass_runtime::{GetIfExists, sentence};
+use nsclass_shared::{lease::RefusedWatch, names::controller_lease};
 
 use crate::{escape::one_line, installation::Installation, output::print_warning};
 

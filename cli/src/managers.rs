@@ -6,7 +6,8 @@ use kube::{
     Client, Resource, ResourceExt,
     api::{ObjectList, PatchParams, Request},
 };
-use nsclass_shared::{runtime::KeepManagedFields, scope::WatchedNamespace};
+use nsclass_runtime::KeepManagedFields;
+use nsclass_shared::scope::WatchedNamespace;
 
 use crate::{applier::IMPORT_MANAGER, pages};
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use nsclass_reconcile::class::status::NamespaceSummary;
 use nsclass_shared::{
-    api::NamespaceClassBinding, config::Settings, names::CLASS_LABEL, reason::Reason,
-    reconcile::class::status::NamespaceSummary, scope::Verdict,
+    api::NamespaceClassBinding, config::Settings, names::CLASS_LABEL, reason::Reason, scope::Verdict,
 };
 
 /// The state of a namespace, the most urgent first.

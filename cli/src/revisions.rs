@@ -6,10 +6,10 @@ use anyhow::{Context, Result};
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Api, Client, ResourceExt, api::ListParams};
+use nsclass_reconcile::rollout::latest::BecameLatest;
 use nsclass_shared::{
     api::Revision,
     names::{FIRST_NUMBER_ANNOTATION, REVISION_LABEL},
-    rollout::latest::BecameLatest,
 };
 use serde_json::{Value, json};
 

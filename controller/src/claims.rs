@@ -3,7 +3,7 @@
 //! A **home** is the namespace in which a team creates its `NamespaceClaim`s. Each claim asks for a namespace, which
 //! becomes a **member** of the home.
 //!
-//! A reconcile reads the home from the API server, lets [`nsclass_shared::claims`] decide, and sends the writes. Only
+//! A reconcile reads the home from the API server, lets [`nsclass_reconcile::claims`] decide, and sends the writes. Only
 //! one worker handles a home at a time, so two claims cannot race for its limits. Claims are not cached.
 
 mod read;
@@ -18,12 +18,9 @@ use kube::{
     core::PartialObjectMeta,
     runtime::watcher::{Config, Event},
 };
-use nsclass_shared::{
-    api::NamespaceClaim,
-    backoff::Backoff,
-    claims::{Decision, Home, Rules, Usage},
-    runtime::{WATCH_SECONDS, follow_watch, sentence, watch_namespaced},
-};
+use nsclass_reconcile::claims::{Decision, Home, Rules, Usage};
+use nsclass_runtime::{WATCH_SECONDS, follow_watch, sentence, watch_namespaced};
+use nsclass_shared::{api::NamespaceClaim, backoff::Backoff};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;

@@ -26,10 +26,8 @@ use std::sync::Arc;
 
 use anyhow::bail;
 use futures::{Stream, StreamExt, pin_mut};
-use nsclass_shared::{
-    lease::{Action, Elector, Lost, Moment, Timing, Write, WriteResult},
-    runtime::Latch,
-};
+use nsclass_runtime::Latch;
+use nsclass_shared::lease::{Action, Elector, Lost, Moment, Timing, Write, WriteResult};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use fence::Fence;

@@ -7,7 +7,7 @@
 //! - A **reconcile** reads the state, lets `nsclass_shared` decide, and sends the requests.
 //!
 //! ```text
-//! watch ──keys──▶ queues ──▶ namespace: observe → nsclass_shared::reconcile::namespace::reconcile → cluster ────▶ api
+//! watch ──keys──▶ queues ──▶ namespace: observe → nsclass_reconcile::namespace::reconcile → cluster ────▶ api
 //!   │                   └──▶ class: finalizer, revisions, status ───────────────────────────────▶ api
 //!   └──▶ state (namespaces, classes, bindings, drift), which both reconciles read
 //! ```

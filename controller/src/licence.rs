@@ -16,11 +16,11 @@ use kube::{
     Api,
     runtime::{WatchStreamExt, reflector, watcher},
 };
+use nsclass_runtime::{Unscoped, WATCH_SECONDS, watch_own};
 use nsclass_shared::{
     config::Config,
     licence::{Document, GateMode, State, documents, next_change, state},
     names,
-    runtime::{Unscoped, WATCH_SECONDS, watch_own},
 };
 use tokio_util::sync::CancellationToken;
 

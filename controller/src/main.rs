@@ -2,7 +2,7 @@
 
 use clap::Parser;
 use nsclass_controller::{args::CommandLine, run::run};
-use nsclass_shared::runtime::run_process;
+use nsclass_runtime::run_process;
 use tokio_util::sync::CancellationToken;
 
 /// With the allocator of glibc, the controller took a fifth more processor time.

@@ -2,7 +2,7 @@
 
 pub(crate) mod homes;
 
-use nsclass_shared::runtime::ReloadMetrics;
+use nsclass_runtime::ReloadMetrics;
 use prometheus::{
     Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, core::Collector,
 };

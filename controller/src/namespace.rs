@@ -1,10 +1,10 @@
 //! Reconciles namespaces: gives each namespace the objects of its class, and removes the objects that it should not
 //! have.
 //!
-//! Start reading in [`reconcile`]. It collects the facts with [`observe`] and passes them to `nsclass_shared::reconcile::namespace`,
+//! Start reading in [`reconcile`]. It collects the facts with [`observe`] and passes them to `nsclass_reconcile::namespace`,
 //! which decides the steps, and what each write contains. [`execute`] sends the requests, and compares live objects.
 //!
-//! [`nsclass_shared::reconcile`] has the glossary.
+//! [`nsclass_reconcile`] has the glossary.
 
 mod cluster;
 mod confirm;

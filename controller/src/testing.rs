@@ -16,11 +16,11 @@ use kube::{
         watcher::Event,
     },
 };
+use nsclass_runtime::{KeepRetryAfter, Scope, ServedKinds, TrimAnswers};
 use nsclass_shared::{
     api::NamespaceClass,
     config::Config,
     names,
-    runtime::{KeepRetryAfter, Scope, ServedKinds, TrimAnswers},
     scope::{Index, ScopeRule},
 };
 use serde_json::{Value, json};

@@ -43,7 +43,7 @@ enum End {
 #[tokio::main]
 async fn main() -> ExitCode {
     // Fails if a provider is installed already, which is fine.
-    let _ = nsclass_shared::runtime::tls_provider().install_default();
+    let _ = nsclass_runtime::tls_provider().install_default();
     match run(&Args::parse()).await {
         Ok(End::Done) => ExitCode::SUCCESS,
         Ok(End::Failed) => ExitCode::FAILURE,

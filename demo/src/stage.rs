@@ -9,15 +9,14 @@ use std::{
 
 use anyhow::{Context, Result};
 use kube::Client;
-use nsclass_shared::runtime::{ClusterChoice, client_of};
+use nsclass_runtime::{ClusterChoice, client_of};
 use nsclass_testkit::{
-    ControlPlane, Identity, Options,
+    ControlPlane, Identity, Options, Screen,
     assets::{self, Source},
 };
 use tempfile::TempDir;
 
 use crate::{admission::Admission, args::Args, pair::Pair, preflight::Preflight, processes::RunningProcess};
-use nsclass_testkit::Screen;
 
 /// Time between two checks of the processes.
 const LOOK: Duration = Duration::from_millis(250);

@@ -27,23 +27,21 @@ mod ttl;
 mod watch_rule;
 mod window;
 
-pub use binding::{BindingSpec, BindingStatus, InventoryEntry, NamespaceClassBinding, Unknown};
-pub(crate) use binding::{FailedItem, Failures, LostElement, MAX_INVENTORY, ObjectsGone};
+pub use binding::{
+    BindingSpec, BindingStatus, FailedItem, Failures, InventoryEntry, LostElement, MAX_INVENTORY,
+    NamespaceClassBinding, ObjectsGone, Unknown,
+};
 pub use branch::BranchName;
-pub(crate) use claim::ClaimRules;
-pub use claim::{ClaimSpec, ClaimStatus, NamespaceClaim};
+pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
 pub use class::{Adoption, ClassSpec, Drift, Immutable, NamespaceClass, OnDelete};
-pub(crate) use class_status::{CanaryRecord, RolloutRecord};
-pub use class_status::{ClassStatus, Promotion};
-pub(crate) use condition::LONGEST_MESSAGE;
-pub use condition::{Assessment, get_condition, set_condition};
+pub use class_status::{CanaryRecord, ClassStatus, Promotion, RolloutRecord};
+pub use condition::{Assessment, LONGEST_MESSAGE, get_condition, set_condition};
 pub use counts::NamespaceCounts;
 pub use crd::{crds, namespace_class_crd};
 pub(crate) use delay::BadDelay;
 pub use delay::OptOutDelay;
 pub use exception::{Exception, ExceptionCounts, ExceptionState};
-pub use field::Host;
-pub(crate) use field::{FieldEntry, FieldId};
+pub use field::{FieldEntry, FieldId, Host};
 pub use git_provider::{CommitSpec, GitProvider, GitProviderSpec};
 pub use git_target::{
     Conflicts, ContextKind, ExistingFiles, FileStyle, GitTarget, GitTargetSpec, GitTargetStatus, NamespaceContext,
@@ -54,7 +52,7 @@ pub use input::{InputType, Literal};
 pub use item::Item;
 pub use lacking::lacking;
 pub use local_ref::LocalRef;
-pub(crate) use namespace_metadata::NamespaceMetadata;
+pub use namespace_metadata::NamespaceMetadata;
 pub use rollout::{Revision, Rollout, RolloutProgress, Share};
 pub use ttl::Ttl;
 pub use watch_rule::{Author, ClusterWatchRule, ClusterWatchRuleSpec, KindRule, TargetRef, WatchRule, WatchRuleSpec};

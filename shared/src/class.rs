@@ -19,9 +19,11 @@ pub mod finding;
 pub mod guarded;
 pub mod inputs;
 mod item;
+mod kept_parts;
 pub mod keys;
+mod leaf;
 mod leaves;
-pub(crate) mod list;
+pub mod list;
 mod metadata;
 pub mod missing;
 mod namespace_metadata;
@@ -48,21 +50,21 @@ mod trust;
 pub mod validate;
 pub mod value_rules;
 pub mod variables;
-pub(crate) mod wait_for;
+pub mod wait_for;
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::Value;
 
-pub(crate) use annotations::is_item_annotation;
+pub use annotations::is_item_annotation;
 pub use compose::{Find, compose};
-pub use item::{CompiledItem, Leaf};
+pub use item::CompiledItem;
 pub(crate) use item::{bad_name, too_large};
+pub use leaf::Leaf;
 pub use read::{MAX_AT_ONCE, ReadClass, Spec, Unreadable};
 pub(crate) use repeat::Repeat;
-pub(crate) use settings::IncludedKeys;
-pub use settings::ItemSettings;
+pub use settings::{IncludedKeys, ItemSettings};
 
 pub use crate::identity::rank;
 use crate::{
@@ -99,7 +101,7 @@ pub struct CompiledClass<'t> {
     canary: Option<Selector>,
     findings: Vec<Finding>,
     /// The hash of its own spec, and of that of each class that it includes. Only a `ParsedClass` knows them.
-    pub(crate) specs: BTreeMap<String, Revision>,
+    pub specs: BTreeMap<String, Revision>,
 }
 
 impl CompiledClass<'static> {
@@ -189,7 +191,7 @@ impl<'t> CompiledClass<'t> {
     }
 
     /// The keys of `namespaceMetadata` that come from included classes.
-    pub(crate) fn included_keys(&self) -> &IncludedKeys {
+    pub fn included_keys(&self) -> &IncludedKeys {
         &self.included_keys
     }
 

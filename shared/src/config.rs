@@ -30,7 +30,7 @@ use crate::{
 pub use certificates::{CertificateSource, CertificatesConfig};
 pub use claims::ClaimsConfig;
 pub use controller::{ControllerConfig, NamespaceFinalizer};
-pub(crate) use error::ConfigError;
+pub use error::ConfigError;
 use error::in_range;
 pub(crate) use gate::GateConfig;
 pub use leader_election::LeaderElectionConfig;

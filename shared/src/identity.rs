@@ -12,6 +12,9 @@ pub use gvk::{GroupKind, GroupResource, Gvk, is_built_in};
 
 use crate::text;
 
+/// The API group of RBAC objects.
+pub const RBAC_GROUP: &str = "rbac.authorization.k8s.io";
+
 /// An object in the cluster, by group, kind, namespace and name.
 #[derive(Debug, Clone, Eq, Hash)]
 #[allow(clippy::derived_hash_with_manual_eq, reason = "equal as field by field, only sooner")]
@@ -77,7 +80,7 @@ impl ObjectIdentity {
     }
 
     /// Whether the two differ only in their namespace.
-    pub(crate) fn is_namesake_of(&self, other: &Self) -> bool {
+    pub fn is_namesake_of(&self, other: &Self) -> bool {
         (&self.name, &self.kind, &self.group) == (&other.name, &other.kind, &other.group)
             && self.namespace != other.namespace
     }

@@ -1,20 +1,18 @@
-//! The rules of Namespace Class, for the controller, the webhook and the command line. Only the module `runtime` does
-//! I/O.
+//! The selector and the policy of Namespace Class, for the controller, the webhook and the command line. There is no I/O.
 //!
 //! - A **class** is a list of manifests with variables. Rendering it for a namespace gives its objects.
 //! - The **scope** says which namespaces are managed. Each process has a snapshot of it.
 //! - A **binding** records what a namespace has got. Its inventory proves which objects are ours.
-//! - A **pass** compares a namespace with its class and its binding, and sends the requests that follow.
 //!
 //! | to | read |
 //! | --- | --- |
 //! | read and write our kinds and settings | [`api`], [`config`], [`names`] |
 //! | parse, validate and render a class | [`class`] |
-//! | find out whether a namespace is managed | [`scope`], [`licence`] |
-//! | find out what it gets or loses, and reconcile it or its class | [`reconcile`] |
-//! | look up classes, and follow rollouts and claims | [`catalog`], [`rollout`], [`claims`] |
-//! | say why something failed | [`reason`], [`api_error`] |
-//! | run a process | `runtime`, [`lease`], [`usage`] |
+//! | find out whether a namespace is managed | [`scope`], [`licence`], [`suspension`] |
+//! | say why something failed | [`reason`] |
+//! | elect a leader, and report usage | [`lease`], [`usage`] |
+//! | find out what a namespace gets or loses | the crate in `controller/reconcile` |
+//! | watch, connect and run a process | the crate in `shared/runtime` |
 //!
 //! The other modules are small helpers.
 //!
@@ -23,7 +21,7 @@
 //! ```
 //! use std::collections::BTreeMap;
 //!
-//! use nsclass_shared::class::{ReadClass, guarded::GuardedKeys, policy::Policy, variables::Variables};
+//! use class::{ReadClass, guarded::GuardedKeys, policy::Policy, variables::Variables};
 //! use nsclass_shared::{identity::Gvk, kinds::Scope};
 //!
 //! let class = ReadClass::of_value("standard", serde_json::json!({
@@ -59,10 +57,7 @@
 //! ```
 
 pub mod api;
-pub mod api_error;
 pub mod backoff;
-pub mod catalog;
-pub mod claims;
 pub mod class;
 pub mod config;
 pub mod identity;
@@ -74,11 +69,8 @@ pub mod manifest;
 pub mod mutex;
 pub mod names;
 pub mod reason;
-pub mod reconcile;
-pub mod rollout;
-#[cfg(feature = "runtime")]
-pub mod runtime;
 pub mod scope;
+pub mod suspension;
 #[cfg(test)]
 mod testing;
 pub mod text;

@@ -101,22 +101,22 @@ pub const PROTECTED_LABEL: &str = "nsclass.io/protected";
 
 /// Prefix of the labels of a home. The rest is a class, and the value says how many namespaces it can claim
 /// (class.md C110).
-pub(crate) const CLAIMS_PREFIX: &str = "claims.nsclass.io/";
+pub const CLAIMS_PREFIX: &str = "claims.nsclass.io/";
 /// Annotation on a home: the sum of the quotas that its namespaces can have, as `RESOURCE=QUANTITY` with commas.
-pub(crate) const BUDGET_ANNOTATION: &str = "nsclass.io/budget";
+pub const BUDGET_ANNOTATION: &str = "nsclass.io/budget";
 /// Label on a claimed namespace: its home.
 pub const HOME_LABEL: &str = "nsclass.io/home";
 /// Annotation on a claimed namespace: how long it lives after a renewal. Without it, the operator never deletes it.
-pub(crate) const TTL_ANNOTATION: &str = "nsclass.io/ttl";
+pub const TTL_ANNOTATION: &str = "nsclass.io/ttl";
 /// Annotation on a namespace with a ttl: when it is deleted (RFC 3339).
-pub(crate) const EXPIRES_ANNOTATION: &str = "nsclass.io/expires-at";
+pub const EXPIRES_ANNOTATION: &str = "nsclass.io/expires-at";
 /// Annotation on a namespace with a ttl: the `renewal` of its claim that set the expiry.
-pub(crate) const RENEWAL_ANNOTATION: &str = "nsclass.io/renewal";
+pub const RENEWAL_ANNOTATION: &str = "nsclass.io/renewal";
 /// Annotation on a claimed namespace: the last ttl that it got from its claim, a comma, and the ttl that set the
 /// expiry.
-pub(crate) const TTLS_ANNOTATION: &str = "nsclass.io/known-ttls";
+pub const TTLS_ANNOTATION: &str = "nsclass.io/known-ttls";
 /// Annotation on a namespace with a ttl: its UID. A restored namespace has that of an earlier one.
-pub(crate) const KNOWN_UID_ANNOTATION: &str = "nsclass.io/known-uid";
+pub const KNOWN_UID_ANNOTATION: &str = "nsclass.io/known-uid";
 /// Annotation on a claimed namespace and on its claim: an admin has removed the ttl, and keeps it for good.
 pub const KEPT_ANNOTATION: &str = "nsclass.io/kept";
 /// Annotation on a claim: when it expired, a space, and its `renewal` then. A restore keeps it, unlike the status.
@@ -125,12 +125,12 @@ pub const EXPIRED_ANNOTATION: &str = "nsclass.io/expired";
 pub const HOME_USAGE_ANNOTATION: &str = "nsclass.io/usage";
 /// Annotation on a claimed namespace: the keys that were copied from its home, with commas. `annotation:KEY` follows
 /// for an annotation, and then `label:KEY` if it is a label too.
-pub(crate) const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
+pub const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
 
 /// Label on a `ControllerRevision`: the class that it is a revision of.
 pub const REVISION_LABEL: &str = "nsclass.io/revision-of";
 /// Annotation of the last `ControllerRevision` of a class during a rollout: how far that has come.
-pub(crate) const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
+pub const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
 /// On a revision that has become the latest one again, and so has got a new number: the number that it had at first.
 pub const FIRST_NUMBER_ANNOTATION: &str = "nsclass.io/first-number";
 /// On a revision: when it last became the latest one, and hashes of the fields that are in no revision (class.md C74).
@@ -172,7 +172,7 @@ pub const DEPLOYING_MANAGERS: &[&str] = &[
     "flux-operator",
 ];
 /// The same for Pulumi, whose managers end in a hash.
-pub(crate) const PULUMI_MANAGER_PREFIX: &str = "pulumi-kubernetes";
+pub const PULUMI_MANAGER_PREFIX: &str = "pulumi-kubernetes";
 /// Field manager of the status of classes and bindings.
 pub const STATUS_MANAGER: &str = "nsclass-status";
 /// Field manager of the certificates' `Secret`s and of the webhook configuration.

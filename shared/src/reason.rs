@@ -7,7 +7,7 @@ mod hint;
 mod remark;
 mod vocabulary;
 
-pub(crate) use by_kind::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_KEY, UNDO_IN_THE_OBJECT};
+pub use by_kind::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_KEY, UNDO_IN_THE_OBJECT};
 pub use hint::Hint;
 pub use remark::Remark;
 pub use vocabulary::vocabulary;
@@ -84,7 +84,7 @@ vocabulary! {
 
 impl Reason {
     /// With these, the operator does not try to apply the class, so they say nothing about a revision.
-    pub(crate) const ON_HOLD: [Self; 5] =
+    pub const ON_HOLD: [Self; 5] =
         [Self::OptingOut, Self::Suspended, Self::LicenceRequired, Self::ClassNotFound, Self::ClassInvalid];
 
     /// Whether something is wrong that nobody has asked for. The alert `NsclassNamespacesFailing` and both dashboards

@@ -10,12 +10,12 @@ mod remedy;
 mod typo;
 
 pub(crate) use compare::{order, same};
-pub(crate) use excerpt::{excerpt, quoted};
+pub use excerpt::{excerpt, quoted};
 pub use few::{and_more, counted, few, first_few};
-pub(crate) use hash::hash_of_text;
+pub use hash::{hash_of_text, short_hash};
 pub(crate) use name::is_plain_name;
 pub use name::shell_word;
-pub(crate) use plain::without_debug;
+pub use plain::without_debug;
 pub use remedy::{before_remedy, with_remedy};
 pub(crate) use typo::distance;
 pub use typo::nearest;

@@ -32,7 +32,7 @@ pub(crate) fn is_path_segment(text: &str) -> bool {
 }
 
 /// A key of labels and annotations: an optional subdomain and a slash, then a name of at most 63 characters.
-pub(crate) fn is_qualified_name(text: &str) -> bool {
+pub fn is_qualified_name(text: &str) -> bool {
     let (prefix, name) = match text.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
         None => (None, text),

@@ -8,6 +8,7 @@ mod etcd;
 mod kubeconfig;
 mod memory;
 mod node;
+mod objects;
 mod options;
 mod pki;
 mod pool;
@@ -32,8 +33,7 @@ pub use api_server::mutating_policy_version;
 pub use caches::Cache;
 pub use clients::Identity;
 pub use etcd::{Revisions, Snapshot};
-pub use node::NodeNetwork;
-pub use options::Options;
+pub use options::{NodeNetwork, Options};
 pub use pool::Exclusive;
 pub(crate) use ports::Port;
 pub use slots::Slot;
@@ -41,10 +41,10 @@ pub use slots::Slot;
 use crate::{
     assets,
     audit::{Audit, AuditLog},
-    install::InstalledCrds,
     process::{Process, ScratchDir},
 };
 use components::Components;
+use objects::InstalledCrds;
 use shared::Fixtures;
 
 /// A running control plane.
@@ -82,7 +82,7 @@ impl ControlPlane {
     /// Starts a control plane for which the caller has a slot.
     async fn launch(options: Options) -> Result<Self> {
         // Fails if a provider is installed already, which is fine.
-        let _ = nsclass_shared::runtime::tls_provider().install_default();
+        let _ = nsclass_runtime::tls_provider().install_default();
         let kubernetes = tokio::task::spawn_blocking(|| assets::find(&assets::KUBERNETES)).await??;
         let etcd = tokio::task::spawn_blocking(|| assets::find(&assets::ETCD)).await??;
         count_start()?;

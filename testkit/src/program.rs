@@ -14,7 +14,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
-use nsclass_shared::runtime::LogFormat;
+use nsclass_runtime::LogFormat;
 
 use crate::{
     ControlPlane, GENEROUS, Identity, cpu,

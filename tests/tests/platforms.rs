@@ -16,10 +16,8 @@ use kube::{
     api::PostParams,
     runtime::watcher::{Config, Event},
 };
-use nsclass_shared::{
-    mutex::lock,
-    runtime::{client_of, watch_cluster},
-};
+use nsclass_runtime::{client_of, watch_cluster};
+use nsclass_shared::mutex::lock;
 use nsclass_testkit::{
     ControlPlane, Identity, OPERATOR_NAMESPACE, Program, World, http_get, lacks, webhook::ServingFiles,
 };

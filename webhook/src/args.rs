@@ -3,10 +3,8 @@
 use std::{net::SocketAddr, path::PathBuf};
 
 use clap::Parser;
-use nsclass_shared::{
-    config::Config,
-    runtime::{CommonArgs, ConfigSource},
-};
+use nsclass_runtime::{CommonArgs, ConfigSource};
+use nsclass_shared::config::Config;
 
 /// Validates `NamespaceClass`es when they are created, changed or deleted.
 ///

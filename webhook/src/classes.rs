@@ -16,13 +16,15 @@ mod stored;
 use std::{sync::Arc, time::Duration};
 
 use arc_swap::ArcSwap;
-use excused::{Validated, excuse};
 use futures::{
     FutureExt,
     future::{BoxFuture, join3, try_join},
 };
+
+use excused::{Validated, excuse};
 pub(crate) use items::ItemChecks;
 use kube::Client;
+use nsclass_runtime::ClusterRoles;
 use nsclass_shared::{
     class::{
         CompiledItem, ReadClass,
@@ -33,7 +35,6 @@ use nsclass_shared::{
     config::Settings,
     kinds::Kinds,
     names::{GROUP, SUSPEND_ANNOTATION},
-    runtime::ClusterRoles,
     text::first_few,
 };
 pub(crate) use stored::StoredClasses;

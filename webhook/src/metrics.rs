@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use nsclass_shared::runtime::{Readiness, ReloadMetrics};
+use nsclass_runtime::{Readiness, ReloadMetrics};
 use prometheus::{
     Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, Opts, PullingGauge, Registry, core::Collector,
 };

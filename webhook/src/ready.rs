@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use nsclass_shared::runtime::{Readiness, ReloadMetrics, ScopeHandle, ServedKinds, ServingPair};
+use nsclass_runtime::{Readiness, ReloadMetrics, ScopeHandle, ServedKinds, ServingPair};
 use tokio_util::sync::CancellationToken;
 
 use crate::{

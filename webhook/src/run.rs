@@ -10,14 +10,14 @@ use std::{sync::Arc, time::Duration};
 use anyhow::Context as _;
 use arc_swap::ArcSwap;
 use kube::Client;
+use nsclass_runtime::{
+    ClusterRoles, Listed, PairMetrics, Scope, ServedKinds, ServingPair, Supervisor, connect, follow_config, listen,
+    serve_admin, stop_on_signal,
+};
 use nsclass_shared::{
     api::{ClusterWatchRuleSpec, WatchRuleSpec},
     config::Settings,
     identity::Gvk,
-    runtime::{
-        ClusterRoles, Listed, PairMetrics, Scope, ServedKinds, ServingPair, Supervisor, connect, follow_config, listen,
-        serve_admin, stop_on_signal,
-    },
 };
 use tokio_util::sync::CancellationToken;
 

@@ -7,10 +7,8 @@ use std::time::Duration;
 
 use futures::{FutureExt, future::BoxFuture};
 use kube::Client;
-use nsclass_shared::{
-    runtime::{ScopeHandle, ScopedClient},
-    scope::Verdict,
-};
+use nsclass_runtime::{ScopeHandle, ScopedClient};
+use nsclass_shared::scope::Verdict;
 use tokio::time::timeout;
 
 use crate::{failure::Failure, validators::ScopeView};

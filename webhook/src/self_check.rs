@@ -7,7 +7,7 @@ use std::{
 };
 
 use arc_swap::ArcSwap;
-use nsclass_shared::runtime::{ServingPair, served_certificate};
+use nsclass_runtime::{ServingPair, served_certificate};
 use tokio::{
     net::TcpStream,
     time::{sleep, timeout},

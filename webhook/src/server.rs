@@ -7,7 +7,7 @@ use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
 use axum::Router;
 use hyper_util::server::graceful::GracefulShutdown;
-use nsclass_shared::runtime::Places;
+use nsclass_runtime::Places;
 use tokio::{
     net::{TcpListener, TcpStream},
     task::{JoinError, JoinSet},

@@ -13,7 +13,7 @@ use std::{
 };
 
 use anyhow::Context;
-use nsclass_shared::runtime::Latch;
+use nsclass_runtime::Latch;
 use rustls::{
     RootCertStore, ServerConfig,
     pki_types::{CertificateDer, pem::PemObject},
@@ -37,7 +37,7 @@ impl Tls {
     /// # Errors
     /// When the file cannot be read or has an invalid certificate.
     pub fn new(pair: Arc<dyn ResolvesServerCert>, client_ca: Option<&Path>) -> anyhow::Result<Self> {
-        let provider = Arc::new(nsclass_shared::runtime::tls_provider());
+        let provider = Arc::new(nsclass_runtime::tls_provider());
         let versions = ServerConfig::builder_with_provider(provider.clone()).with_safe_default_protocol_versions()?;
         let builder = match client_ca {
             None => versions.with_no_client_auth(),

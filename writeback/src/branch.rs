@@ -15,7 +15,8 @@ use std::{
 
 use anyhow::bail;
 use nsclass_manifests::identity::LiveId;
-use nsclass_shared::{mutex::lock, runtime::ScopedClient};
+use nsclass_runtime::ScopedClient;
+use nsclass_shared::mutex::lock;
 use thiserror::Error;
 use tokio::{
     sync::{mpsc, watch},

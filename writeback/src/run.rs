@@ -4,10 +4,10 @@ mod setup;
 
 use std::sync::Arc;
 
+use nsclass_runtime::{ChangeQueue, Latch, Supervisor};
 use nsclass_shared::{
     api::{ClusterWatchRule, GitProvider, GitTarget, WatchRule},
     config::Config,
-    runtime::{ChangeQueue, Latch, Supervisor},
     scope::Change,
 };
 use tokio_util::sync::CancellationToken;

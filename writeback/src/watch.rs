@@ -11,7 +11,7 @@ use std::{
 };
 
 use kube::{Client, api::ApiResource, client::Body};
-use nsclass_shared::runtime::{KeepManagedFields, ScopeHandle, ServedKinds};
+use nsclass_runtime::{KeepManagedFields, ScopeHandle, ServedKinds};
 use prometheus::IntCounter;
 use tokio::{
     sync::oneshot,

@@ -28,7 +28,7 @@ impl std::error::Error for Failure {}
 
 /// The message of an error. For a response of the API server, only the message in it.
 pub(crate) fn message_of(error: &Error) -> String {
-    nsclass_shared::runtime::sentence(error.as_ref())
+    nsclass_runtime::sentence(error.as_ref())
 }
 
 /// The remedy for an error, with a general one for unexpected errors.

@@ -5,11 +5,11 @@ use k8s_openapi::{
     api::coordination::v1::Lease, apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition,
 };
 use kube::{Api, ResourceExt};
+use nsclass_runtime::GetIfExists;
 use nsclass_shared::{
     api::{crds, lacking},
     lease::RefusedWatch,
     names::{RELEASED_ANNOTATION, controller_lease, writeback_lease},
-    runtime::GetIfExists,
 };
 
 use super::{Subject, failure::Failure, report::Outcome, wait::until};

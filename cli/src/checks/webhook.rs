@@ -10,11 +10,11 @@ use kube::{
     api::{ApiResource, DynamicObject, ListParams, PostParams},
 };
 use nsclass_certs::{bundle, certificate::Certificate, verify::verify};
+use nsclass_runtime::GetIfExists;
 use nsclass_shared::{
     api::NamespaceClass,
     config::{CertificateSource, Config},
     names::INSTANCE_LABEL,
-    runtime::GetIfExists,
 };
 use serde_json::json;
 

@@ -4,12 +4,9 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use anyhow::{Context, Result};
 use kube::{Client, ResourceExt, api::DynamicObject};
-use nsclass_shared::{
-    api::Revision,
-    catalog::{Catalog, ParsedClass},
-    runtime::GetIfExists,
-    text::first_few,
-};
+use nsclass_reconcile::catalog::{Catalog, ParsedClass};
+use nsclass_runtime::GetIfExists;
+use nsclass_shared::{api::Revision, text::first_few};
 
 use super::{class, classes};
 use crate::{

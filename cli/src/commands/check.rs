@@ -11,7 +11,7 @@ mod scope;
 use std::{process::ExitCode, time::Duration};
 
 use anyhow::{Context, Result};
-use nsclass_shared::runtime::ensure_supported;
+use nsclass_runtime::ensure_supported;
 
 use crate::{
     checks::{

@@ -12,11 +12,8 @@ use std::process::ExitCode;
 use anyhow::{Result, ensure};
 use clap::{Args as ClapArgs, Subcommand};
 use kube::{Api, Client};
-use nsclass_shared::{
-    api::NamespaceClaim,
-    claims::{SEPARATOR, home_of},
-    validity::is_dns_label,
-};
+use nsclass_reconcile::claims::{SEPARATOR, home_of};
+use nsclass_shared::{api::NamespaceClaim, validity::is_dns_label};
 
 use crate::{cluster::block_on, connection::connect, output::Output, words};
 

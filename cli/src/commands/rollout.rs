@@ -15,10 +15,8 @@ use anyhow::{Context, Result, bail};
 use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::{
-    api::{ClassStatus, NamespaceClassBinding},
-    rollout::left_scope_note,
-};
+use nsclass_reconcile::rollout::left_scope_note;
+use nsclass_shared::api::{ClassStatus, NamespaceClassBinding};
 use serde_json::json;
 
 use crate::{

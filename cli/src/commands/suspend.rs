@@ -9,10 +9,11 @@ use kube::{
     Api, Client, ResourceExt,
     api::{ApiResource, DynamicObject, ListParams, Patch},
 };
+use nsclass_reconcile::catalog::{Catalog, class_of};
 use nsclass_shared::{
     api::{GitTarget, NamespaceClass},
-    catalog::{Catalog, class_of, is_suspended},
     names::{CLASS_LABEL, SUSPEND_ANNOTATION},
+    suspension::is_suspended,
     text::counted,
 };
 use serde_json::json;

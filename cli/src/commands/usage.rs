@@ -6,9 +6,9 @@ use anyhow::{Context, Result};
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
+use nsclass_runtime::GetIfExists;
 use nsclass_shared::{
     names::usage_report,
-    runtime::GetIfExists,
     usage::{REPORT_KEY, UsageReport},
 };
 

@@ -1,13 +1,13 @@
 //! Why a namespace gets nothing where no binding says so, and what a mistyped name may mean.
 
 use kube::{ResourceExt, api::DynamicObject};
+use nsclass_reconcile::{catalog::Catalog, class as class_reconcile, namespace::Version};
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, conditions::NAMESPACES_SELECTED, get_condition},
-    catalog::Catalog,
-    class::{CompiledClass, schema::nearest, template::Variable},
+    class::{CompiledClass, template::Variable},
     reason::Remark,
-    reconcile::{class as class_reconcile, namespace::Version},
     scope::WatchedNamespace,
+    text::nearest,
 };
 use serde_json::Value;
 

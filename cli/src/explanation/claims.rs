@@ -6,12 +6,8 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::{
-    api::NamespaceClaim,
-    claims::{Home, Life, Rules, Usage, is_home, is_kept},
-    names::HOME_LABEL,
-    scope::WatchedNamespace,
-};
+use nsclass_reconcile::claims::{Home, Life, Rules, Usage, is_home, is_kept};
+use nsclass_shared::{api::NamespaceClaim, names::HOME_LABEL, scope::WatchedNamespace};
 use serde::Serialize;
 use serde_json::Value;
 

@@ -1,9 +1,7 @@
 //! Who has access to a namespace, and what its quotas allow. Both come from live objects.
 
-use nsclass_shared::{
-    identity::{GroupKind, ObjectIdentity},
-    reconcile::namespace::is_role_binding,
-};
+use nsclass_reconcile::live::role_binding::is_role_binding;
+use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use serde::Serialize;
 use serde_json::Value;
 

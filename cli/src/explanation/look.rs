@@ -14,12 +14,12 @@ use kube::{
     Api,
     api::{ApiResource, DynamicObject, ListParams},
 };
+use nsclass_reconcile::claims::Home;
+use nsclass_runtime::GetIfExists;
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClass, NamespaceClassBinding},
-    claims::Home,
     identity::GroupKind,
     names::REPORTING_CONTROLLER,
-    runtime::GetIfExists,
     scope::WatchedNamespace,
 };
 

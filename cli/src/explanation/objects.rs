@@ -13,16 +13,23 @@ use kube::{
     api::{ApiResource, DynamicObject, ListParams},
     discovery::{Discovery, Scope, verbs},
 };
+use nsclass_reconcile::{
+    inventory::fate::{Decision, Fate},
+    live::{
+        altered::altered,
+        fields::paths,
+        object::{Held, LiveObject, Ownership},
+    },
+    namespace::Waiting,
+    object::ObjectRef,
+};
+use nsclass_runtime::sentence;
 use nsclass_shared::{
     api::{BindingStatus, Host, InventoryEntry, NamespaceClassBinding},
-    class::rights::RBAC_GROUP,
-    identity::{GroupKind, ObjectIdentity},
+    class::exception::Exceptions,
+    identity::{GroupKind, ObjectIdentity, RBAC_GROUP},
     names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL},
     reason::Reason,
-    reconcile::namespace::{
-        Decision, Exceptions, Fate, Held, LiveObject, ObjectRef, Ownership, Waiting, altered, fields::paths,
-    },
-    runtime::sentence,
     scope::WatchedNamespace,
     text::first_few,
 };

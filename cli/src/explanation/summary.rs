@@ -5,16 +5,17 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use k8s_openapi::{api::core::v1::Event, apimachinery::pkg::apis::meta::v1::Condition};
 use kube::ResourceExt;
+use nsclass_reconcile::{
+    class::status::NamespaceSummary,
+    namespace::Version,
+    object::{Desired, Failure},
+};
 use nsclass_shared::{
     api::{BindingStatus, Exception, InventoryEntry, Revision, conditions, get_condition},
     class::{CompiledClass, CompiledItem, inputs::InputValue, skipped::Skipped},
     identity::ObjectIdentity,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
     reason::Reason,
-    reconcile::{
-        class::status::NamespaceSummary,
-        namespace::{Desired, Failure, Version},
-    },
     scope::WatchedNamespace,
 };
 use serde_json::{Value, json};

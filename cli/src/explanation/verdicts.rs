@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use nsclass_reconcile::{inventory::fate::Decision, namespace::Waiting, object::Failure};
 use nsclass_shared::{
     api::{BindingStatus, conditions, get_condition},
     identity::ObjectIdentity,
     names::{EXCEPT_ANNOTATION, SOURCE_VERSION_ANNOTATION},
-    reconcile::namespace::{Decision, Failure, Waiting},
 };
 use serde::Serialize;
 use serde_json::Value;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use nsclass_manifests::live::nanos;
-use nsclass_shared::claims::Amounts;
+use nsclass_reconcile::claims::Amounts;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 

@@ -1,6 +1,9 @@
 //! What a role binding gives.
 
-use nsclass_shared::{class::rights::RBAC_GROUP, identity::ObjectIdentity, names::ELSEWHERE_ANNOTATION};
+use nsclass_shared::{
+    identity::{ObjectIdentity, RBAC_GROUP},
+    names::ELSEWHERE_ANNOTATION,
+};
 use serde::Serialize;
 use serde_json::Value;
 

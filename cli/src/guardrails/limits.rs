@@ -8,10 +8,8 @@ use std::{
 };
 
 use nsclass_manifests::live::nanos;
-use nsclass_shared::{
-    claims::{self, Amounts},
-    identity::ObjectIdentity,
-};
+use nsclass_reconcile::{claims, claims::Amounts};
+use nsclass_shared::identity::ObjectIdentity;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 

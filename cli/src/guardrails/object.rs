@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use nsclass_reconcile::live::role_binding::is_role_binding;
 use nsclass_shared::{
     class::{ReadClass, finding::Finding, value_rules},
     identity::ObjectIdentity,
-    reconcile::namespace::is_role_binding,
 };
 use serde_json::{Value, json};
 

@@ -4,7 +4,8 @@ pub(crate) mod aggregation;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding};
+use nsclass_reconcile::live::role_binding::is_role_binding;
+use nsclass_shared::identity::ObjectIdentity;
 use serde_json::Value;
 
 use super::{

@@ -9,12 +9,10 @@ use k8s_openapi::api::{
     rbac::v1::{ClusterRole, PolicyRule, Role, RoleBinding},
 };
 use kube::{Api, Client, api::PostParams};
-use nsclass_shared::{
-    class::rights::{
-        account_review,
-        grant::{Spelled, is_given},
-    },
-    runtime::GetIfExists,
+use nsclass_runtime::GetIfExists;
+use nsclass_shared::class::rights::{
+    account_review,
+    grant::{Spelled, is_given},
 };
 
 use crate::{input, output::print_warning};

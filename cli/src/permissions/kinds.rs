@@ -5,7 +5,8 @@ use std::path::Path;
 use anyhow::Result;
 use kube::Client;
 use nsclass_manifests::kinds::{KindTable, Kinds};
-use nsclass_shared::{class::rights::unlisted_resource, identity::Gvk, names::GROUP, runtime::ServedKinds};
+use nsclass_runtime::ServedKinds;
+use nsclass_shared::{class::rights::unlisted_resource, identity::Gvk, names::GROUP};
 
 use crate::input;
 

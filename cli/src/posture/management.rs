@@ -3,13 +3,13 @@
 use std::collections::HashMap;
 
 use kube::{ResourceExt, api::DynamicObject};
+use nsclass_reconcile::{catalog::class_of, class::status::NamespaceSummary};
 use nsclass_shared::{
     api::{Exception, ExceptionState},
-    catalog::{class_of, is_suspended},
     config::Settings,
     reason::Reason,
-    reconcile::class::status::NamespaceSummary,
     scope::{Verdict, WatchedNamespace},
+    suspension::is_suspended,
 };
 use serde::{Serialize, Serializer};
 

@@ -14,12 +14,8 @@ use kube::{
     api::{ApiResource, DynamicObject, GroupVersionKind, ObjectList, Request},
     discovery::{ApiCapabilities, ApiGroup, Discovery, Scope},
 };
-use nsclass_shared::{
-    api::NamespaceClassBinding,
-    runtime::{GetIfExists, sentence},
-    scope::WatchedNamespace,
-    text::first_few,
-};
+use nsclass_runtime::{GetIfExists, sentence};
+use nsclass_shared::{api::NamespaceClassBinding, scope::WatchedNamespace, text::first_few};
 
 use super::{
     management::{Binding, Management},

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use clap::ValueEnum;
 use k8s_openapi::api::rbac::v1::{RoleRef, Subject};
 use kube::ResourceExt;
+use nsclass_reconcile::catalog::class_of;
 use nsclass_shared::{
-    catalog::class_of,
     scope::WatchedNamespace,
     text::{counted, first_few},
 };

@@ -1,4 +1,4 @@
-//! Asks [`nsclass_shared::reconcile::namespace::Wanted`] about the classes of a cluster, as they are or with a change.
+//! Asks [`nsclass_reconcile::namespace::Wanted`] about the classes of a cluster, as they are or with a change.
 
 mod manifests;
 
@@ -11,13 +11,17 @@ use std::{
 
 use jiff::Timestamp;
 use kube::{ResourceExt, api::DynamicObject};
-pub(crate) use nsclass_shared::catalog::class_of;
-use nsclass_shared::{
-    api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition},
+pub(crate) use nsclass_reconcile::catalog::class_of;
+use nsclass_reconcile::{
     catalog::{Catalog, ClassSnapshot, ParsedClass, class_after_deletion, class_label, selecting},
     claims::{Home, Rules},
+    namespace::{Lookups, RuntimeFacts, Situation, Subject, Version, Wanted},
+};
+use nsclass_shared::{
+    api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition},
     class::{
         copy::Sources,
+        exception::Exceptions,
         inputs::BadValue,
         keys::Slip,
         selection::{Choice, Selecting},
@@ -27,7 +31,6 @@ use nsclass_shared::{
     kinds::Kinds,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
     reason::Reason,
-    reconcile::namespace::{Exceptions, Lookups, RuntimeFacts, Situation, Subject, Version, Wanted},
     scope::{Verdict, WatchedNamespace},
 };
 

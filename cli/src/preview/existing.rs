@@ -2,10 +2,11 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use nsclass_shared::{
-    identity::ObjectIdentity,
-    reconcile::namespace::{Inspected, LiveObject, Outcome},
+use nsclass_reconcile::{
+    live::object::LiveObject,
+    request::{Inspected, Outcome},
 };
+use nsclass_shared::identity::ObjectIdentity;
 use serde_json::Value;
 
 /// An object that no class has created.

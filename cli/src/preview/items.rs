@@ -4,17 +4,13 @@
 use std::collections::BTreeMap;
 
 use kube::{Client, api::DynamicObject};
+use nsclass_runtime::{SchemaReader, sentence};
 use nsclass_shared::{
     class::{
-        CompiledClass, CompiledItem, ReadClass,
-        finding::Finding,
-        guarded::GuardedKeys,
-        schema::{Schemas, is_built_in},
-        value_rules,
+        CompiledClass, CompiledItem, ReadClass, finding::Finding, guarded::GuardedKeys, schema::Schemas, value_rules,
     },
-    identity::Gvk,
+    identity::{Gvk, is_built_in},
     kinds::{Kinds, Scope},
-    runtime::{SchemaReader, sentence},
 };
 use serde::Serialize;
 

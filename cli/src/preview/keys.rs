@@ -3,23 +3,27 @@
 use std::{collections::BTreeMap, sync::LazyLock};
 
 use kube::ResourceExt;
+use nsclass_reconcile::{
+    catalog::Catalog,
+    namespace::{Target, Version},
+    object::Refusal,
+    request::Step,
+};
 use nsclass_shared::{
     api::Host,
-    catalog::Catalog,
     class::{
         CompiledClass,
         finding::Finding,
         guarded::GuardedKeys,
         keys::{ClassKeys, KeyCatalog, Slip},
-        schema::{Schemas, nearest},
+        schema::Schemas,
         template::Variable,
         value_rules,
         variables::Variables,
     },
     names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, OBJECT_CLASS_LABEL, PROTECTED_LABEL},
-    reconcile::namespace::{Refusal, Step, Target, Version},
     scope::WatchedNamespace,
-    text::first_few,
+    text::{first_few, nearest},
 };
 
 /// The type of a built-in field never changes, so these can judge values for every version of Kubernetes.

@@ -2,10 +2,11 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::core::ObjectMeta;
-use nsclass_shared::{
-    names::FIELD_MANAGER,
-    reconcile::namespace::{Held, LiveObject, fields::Tree},
+use nsclass_reconcile::live::{
+    fields::Tree,
+    object::{Held, LiveObject},
 };
+use nsclass_shared::names::FIELD_MANAGER;
 use serde_json::Value;
 
 /// The metadata of an object, with its managers.

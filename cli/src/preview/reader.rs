@@ -13,9 +13,10 @@ use kube::{
     Api, Client, ResourceExt,
     api::{ApiResource, DynamicObject, ListParams},
 };
+use nsclass_reconcile::catalog::{ParsedClass, parse_revision};
+use nsclass_runtime::{ServedKinds, sentence};
 use nsclass_shared::{
     api::{NamespaceClass, NamespaceClassBinding, Revision},
-    catalog::{ParsedClass, parse_revision},
     class::{
         CompiledItem, ReadClass,
         copy::{Content, Source, Sources},
@@ -23,7 +24,6 @@ use nsclass_shared::{
     config::Settings,
     names::REVISION_LABEL,
     reason::Reason,
-    runtime::{ServedKinds, sentence},
     scope::WatchedNamespace,
 };
 use serde_json::{Map, Value};

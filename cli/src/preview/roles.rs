@@ -4,10 +4,8 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::{
-    class::{CompiledClass, finding::Finding},
-    runtime::sentence,
-};
+use nsclass_runtime::sentence;
+use nsclass_shared::class::{CompiledClass, finding::Finding};
 use serde_json::Value;
 
 use crate::pages;

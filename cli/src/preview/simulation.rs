@@ -9,17 +9,19 @@ use std::{
 use futures::FutureExt;
 use jiff::SignedDuration;
 use kube::ResourceExt;
+use nsclass_reconcile::{
+    inventory::fate::Decision,
+    live::{host::with_fields, object::LiveObject, role_binding::cluster_role_of},
+    namespace::{ClassState, Cluster, Confirmation, Requeue, Situation, Suspect, Trial, Waiting, reconcile},
+    object::{Desired, Failure, ObjectRef},
+    request::{Cause, Inspected, Outcome, Precondition, Step},
+};
 use nsclass_shared::{
     api::{Adoption, Drift, Host, NamespaceClassBinding},
     identity::ObjectIdentity,
     names::{
         ELSEWHERE_ANNOTATION, LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION,
         OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
-    },
-    reconcile::namespace::{
-        Cause, ClassState, Cluster, Confirmation, Decision, Desired, Failure, Inspected, LiveObject, ObjectRef,
-        Outcome, Precondition, Requeue, Situation, Step, Suspect, Trial, Waiting, cluster_role_of, reconcile,
-        with_fields,
     },
     scope::WatchedNamespace,
 };

@@ -4,7 +4,8 @@ use std::{collections::BTreeMap, path::PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
-use nsclass_shared::{catalog::class_of, names::NAMESPACE_NAME_LABEL, scope::WatchedNamespace, validity::is_dns_label};
+use nsclass_reconcile::catalog::class_of;
+use nsclass_shared::{names::NAMESPACE_NAME_LABEL, scope::WatchedNamespace, validity::is_dns_label};
 use serde_json::Value;
 
 use super::Mode;

@@ -12,14 +12,18 @@ use kube::{
     api::{ApiResource, DynamicObject},
 };
 use nsclass_manifests::kinds::{KindTable, Kinds};
+use nsclass_reconcile::{
+    catalog::{Catalog, ClassSnapshot, class_label, class_of, selecting},
+    namespace::{Lookups, Target, Version},
+};
 use nsclass_shared::{
     api::NamespaceClass,
-    catalog::{Catalog, ClassSnapshot, class_label, class_of, selecting},
     class::{
         CompiledClass, CompiledItem, ReadClass, Unreadable, exception,
+        exception::Exceptions,
         finding::{Finding, Reason},
         render::{RenderedItems, RenderedObject},
-        schema::{add_mistakes, as_warnings, nearest},
+        schema::{add_mistakes, as_warnings},
         selection::{Choice, Selecting},
         value_rules,
         variables::Variables,
@@ -27,8 +31,8 @@ use nsclass_shared::{
     config::{Config, Settings},
     identity::Gvk,
     names::{CLASS_LABEL, EXCEPT_UNTIL_ANNOTATION, GUARDED_PREFIX},
-    reconcile::namespace::{Exceptions, Lookups, Target, Version},
     scope::WatchedNamespace,
+    text::nearest,
 };
 use serde_json::{Value, json};
 

@@ -1,17 +1,18 @@
-//! Turns failed requests into outcomes of a step. [`nsclass_shared::api_error`] classifies responses of the API server.
+//! Turns failed requests into outcomes of a step. [`nsclass_reconcile::request::api_error`] classifies responses of the API server.
 //! A request without a response is retried.
 
 use std::time::Duration;
 
 use kube::core::ApiResource;
-use nsclass_shared::{
-    api_error::{Action, ApiError, Asked},
-    identity::ObjectIdentity,
-    names,
-    reason::Reason,
-    reconcile::namespace::{Outcome, Refusal, UNREACHABLE},
-    runtime::sentence,
+use nsclass_reconcile::{
+    object::{Refusal, UNREACHABLE},
+    request::{
+        Outcome,
+        api_error::{Action, ApiError, Asked},
+    },
 };
+use nsclass_runtime::sentence;
+use nsclass_shared::{identity::ObjectIdentity, names, reason::Reason};
 
 /// The outcome of a failed request.
 pub(crate) fn outcome(error: &kube::Error, action: Action, object: &ObjectIdentity, resource: &ApiResource) -> Outcome {

@@ -5,7 +5,8 @@ use kube::{
     Api, Client,
     api::{ObjectMeta, PostParams},
 };
-use nsclass_shared::{names, runtime::Unscoped};
+use nsclass_runtime::Unscoped;
+use nsclass_shared::names;
 
 use crate::api::requests::is_definitely_absent;
 

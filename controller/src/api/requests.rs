@@ -5,11 +5,11 @@ use kube::{
     api::{DynamicObject, GetParams},
     core::{ApiResource, Request, Status, request},
 };
+use nsclass_reconcile::{namespace::is_read_whole, object::ObjectRef};
+use nsclass_runtime::{KeepManagedFields, Scoped, ScopedClient, ServedKinds, Unscoped};
 use nsclass_shared::{
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
-    reconcile::namespace::{ObjectRef, is_read_whole},
-    runtime::{KeepManagedFields, Scoped, ScopedClient, ServedKinds, Unscoped},
 };
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;

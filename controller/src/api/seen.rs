@@ -19,10 +19,15 @@ use kube::{
     Resource,
     core::{ApiResource, DynamicResourceScope, ObjectMeta},
 };
-use nsclass_shared::{
-    names,
-    reconcile::namespace::{Held, LiveObject, Outcome, fields::Tree, shares_fields, short_hash},
+use nsclass_reconcile::{
+    live::{
+        fields::Tree,
+        object::{Held, LiveObject},
+    },
+    request::Outcome,
+    write::transfer::shares_fields,
 };
+use nsclass_shared::{names, text::short_hash};
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
 use serde_json::{Value, json, value::RawValue};
 

@@ -14,7 +14,8 @@ use nsclass_certs::{
     fingerprint::Fingerprint,
     rotation::{Material, Policy, Published, Served, Step, Waiting, plan},
 };
-use nsclass_shared::{config::Config, runtime::Unscoped};
+use nsclass_runtime::Unscoped;
+use nsclass_shared::config::Config;
 use serde_json::Value;
 use tokio::time::Instant;
 

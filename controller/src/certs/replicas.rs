@@ -10,10 +10,8 @@ use futures::future::join_all;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::{Api, Client, api::ListParams};
 use nsclass_certs::{fingerprint::Fingerprint, rotation::Served};
-use nsclass_shared::{
-    config::CertificatesConfig,
-    runtime::{Unscoped, served_certificate},
-};
+use nsclass_runtime::{Unscoped, served_certificate};
+use nsclass_shared::config::CertificatesConfig;
 use rustls::pki_types::ServerName;
 use tokio::{net::TcpStream, time::timeout};
 

@@ -11,7 +11,8 @@ use nsclass_certs::{
     pair::{CHAIN_FILE, KEY_FILE},
     rotation::{LeafInfo, Material, Policy},
 };
-use nsclass_shared::{config::CertificatesConfig, names, runtime::Unscoped};
+use nsclass_runtime::Unscoped;
+use nsclass_shared::{config::CertificatesConfig, names};
 
 use super::error::CertsError;
 use crate::api::requests::is_definitely_absent;

@@ -7,10 +7,8 @@ use k8s_openapi::api::{
     core::v1::{ConfigMap, Secret},
 };
 use kube::{Api, Client, core::PartialObjectMeta, runtime::watcher};
-use nsclass_shared::{
-    config::Settings,
-    runtime::{Unscoped, WATCH_SECONDS, watch_cluster, watch_own},
-};
+use nsclass_runtime::{Unscoped, WATCH_SECONDS, watch_cluster, watch_own};
+use nsclass_shared::config::Settings;
 
 /// The watched objects: the template and, once it exists, the objects created from it. Only metadata is watched, so
 /// that no private keys are transferred.

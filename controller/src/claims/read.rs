@@ -12,12 +12,12 @@ use kube::{
     Api, ResourceExt,
     api::{ListParams, ObjectMeta},
 };
+use nsclass_reconcile::claims::{Home, Unlicensed, is_home};
+use nsclass_runtime::{PAGE, Scoped, sentence};
 use nsclass_shared::{
     api::{NamespaceClaim, NamespaceClassBinding, conditions, get_condition},
-    claims::{Home, Unlicensed, is_home},
     names::{EXPIRED_ANNOTATION, HOME_LABEL, KEPT_ANNOTATION},
     reason::Reason,
-    runtime::{PAGE, Scoped, sentence},
     scope::{Verdict, WatchedNamespace},
 };
 

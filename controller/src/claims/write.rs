@@ -15,12 +15,12 @@ use kube::{
     api::{ObjectMeta, Patch, PatchParams, PostParams},
     core::PartialObjectMetaExt,
 };
+use nsclass_reconcile::claims::{Decision, Home, Life, Write};
+use nsclass_runtime::{Unscoped, deletion, sentence};
 use nsclass_shared::{
     api::{ClaimStatus, NamespaceClaim},
-    claims::{Decision, Home, Life, Write},
     identity::{GroupKind, ObjectIdentity},
     names::{CLASS_LABEL, FIELD_MANAGER, GROUP, HOME_USAGE_ANNOTATION, KEPT_ANNOTATION, STATUS_MANAGER},
-    runtime::{Unscoped, deletion, sentence},
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;

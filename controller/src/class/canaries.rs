@@ -3,10 +3,8 @@
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
-use nsclass_shared::{
-    reconcile::class::{Awaited, Unhealthy},
-    runtime::{Scoped, sentence},
-};
+use nsclass_reconcile::class::{Awaited, Unhealthy};
+use nsclass_runtime::{Scoped, sentence};
 use serde_json::Value;
 use tokio::time::{Instant, timeout_at};
 

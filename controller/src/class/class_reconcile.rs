@@ -16,23 +16,22 @@ use kube::{
     api::{ApiResource, DynamicObject, PartialObjectMeta, Patch, PatchParams},
     runtime::watcher::{self, Event},
 };
+use nsclass_reconcile::{
+    catalog::has_finalizer,
+    class::{
+        Caches, ClassOutcome, ClassPass, KeptRevisions, LeaderFacts, status::FinalizerChange, without_stored_revision,
+    },
+    namespace::Basis,
+    object::Refusal,
+    rollout::{Checkpoint, history::RolloutHistory},
+};
+use nsclass_runtime::{Unscoped, WATCH_SECONDS, follow_watch, sentence, watch_own};
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, conditions, get_condition},
     backoff::random,
-    catalog::has_finalizer,
     mutex::lock,
     names,
     reason::{Reason, Remark},
-    reconcile::{
-        class::{
-            Caches, ClassOutcome, ClassPass, KeptRevisions, LeaderFacts, status::FinalizerChange,
-            without_stored_revision,
-        },
-        namespace::{Basis, Refusal},
-    },
-    rollout::Checkpoint,
-    rollout::history::RolloutHistory,
-    runtime::{Unscoped, WATCH_SECONDS, follow_watch, sentence, watch_own},
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;

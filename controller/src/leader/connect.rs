@@ -7,7 +7,7 @@
 
 use http::{HeaderValue, Request, header::ACCEPT};
 use kube::{Client, Config, client::Body};
-use nsclass_shared::runtime::{KeepManagedFields, client_of, cluster, ensure_supported, tcp, transport};
+use nsclass_runtime::{KeepManagedFields, client_of, cluster, ensure_supported, tcp, transport};
 use tower::Layer;
 
 use crate::leader::{Fence, LeaderGuard, RequireLeader};

@@ -13,7 +13,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use nsclass_shared::{lease::Moment, runtime::Latch};
+use nsclass_runtime::Latch;
+use nsclass_shared::lease::Moment;
 use thiserror::Error;
 use tokio_util::task::{TaskTracker, task_tracker::TaskTrackerToken};
 

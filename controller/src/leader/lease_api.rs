@@ -15,10 +15,10 @@ use kube::{
     api::{ObjectMeta, Patch, PatchParams, PostParams},
     runtime::watcher::{self, Event},
 };
+use nsclass_runtime::{Unscoped, WATCH_SECONDS, watch_own};
 use nsclass_shared::{
     lease::{Record, Write},
     names,
-    runtime::{Unscoped, WATCH_SECONDS, watch_own},
 };
 use serde_json::json;
 use thiserror::Error;

@@ -6,7 +6,8 @@ use std::{
 };
 
 use kube::Client;
-use nsclass_shared::{lease::RefusedWatch, mutex::lock, runtime::noting_answers};
+use nsclass_runtime::noting_answers;
+use nsclass_shared::{lease::RefusedWatch, mutex::lock};
 
 /// So many refusals in a row take a few seconds. A single one can come from an API server that is starting.
 const LASTING: u32 = 4;

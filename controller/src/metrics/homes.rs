@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use nsclass_shared::claims::{Decision, Usage, in_units};
+use nsclass_reconcile::claims::{Decision, Usage, in_units};
 use prometheus::{GaugeVec, IntCounter, Opts, Registry};
 
 /// The values of one home, by gauge and the labels after `home`.

@@ -7,10 +7,14 @@
 
 use std::time::Duration;
 
+use nsclass_reconcile::{
+    namespace::{Basis, Cluster, Confirmation, Situation, Trial},
+    object::{Desired, Refusal},
+    request::{Cause, Outcome, Step},
+};
 use nsclass_shared::{
     api::NamespaceClassBinding,
     backoff::{jittered, random},
-    reconcile::namespace::{Basis, Cause, Cluster, Confirmation, Desired, Outcome, Refusal, Situation, Step, Trial},
 };
 
 use super::{
@@ -117,7 +121,7 @@ impl RealCluster<'_> {
 
 #[cfg(test)]
 mod tests {
-    use nsclass_shared::reconcile::namespace;
+    use nsclass_reconcile::namespace;
 
     use super::*;
 

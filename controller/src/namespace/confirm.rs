@@ -8,7 +8,8 @@ use kube::{
     Api,
     api::{ApiResource, DynamicObject, ListParams},
 };
-use nsclass_shared::{api::NamespaceClass, reconcile::namespace::Basis};
+use nsclass_reconcile::namespace::Basis;
+use nsclass_shared::api::NamespaceClass;
 
 use super::{live::live_namespace, observe::ObserveError};
 use crate::state::{classes, context::Context};

@@ -7,7 +7,7 @@
 use std::{sync::Arc, time::Duration};
 
 use futures::{StreamExt, future::ready, stream};
-use nsclass_shared::reconcile::namespace::{Outcome, Step};
+use nsclass_reconcile::request::{Outcome, Step};
 use tokio_util::sync::CancellationToken;
 
 use crate::{

@@ -15,14 +15,13 @@ use kube::{
     Api, ResourceExt,
     api::{ApiResource, Patch, PatchParams},
 };
-use nsclass_shared::{
-    api::Host,
-    api_error::Action,
-    identity::ObjectIdentity,
-    names,
-    reconcile::namespace::{Cause, LiveObject, ObjectRef, Outcome, Step},
-    runtime::{Scoped, deletion},
+use nsclass_reconcile::{
+    live::object::LiveObject,
+    object::ObjectRef,
+    request::{Cause, Outcome, Step, api_error::Action},
 };
+use nsclass_runtime::{Scoped, deletion};
+use nsclass_shared::{api::Host, identity::ObjectIdentity, names};
 use serde_json::{Value, json};
 
 use crate::{

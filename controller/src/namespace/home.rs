@@ -2,8 +2,8 @@
 //! `NamespaceClaim`s.
 
 use kube::ResourceExt;
+use nsclass_reconcile::claims::{home_state, is_home};
 use nsclass_shared::{
-    claims::{home_state, is_home},
     names::HOME_LABEL,
     scope::{HomeState, Verdict},
 };

@@ -6,10 +6,8 @@
 
 use jiff::{RoundMode, Timestamp, TimestampRound, Unit};
 use kube::ResourceExt;
-use nsclass_shared::{
-    reconcile::namespace::{Basis, Lookups, RuntimeFacts, Situation, Subject, Wanted, damage},
-    scope::{Snapshot, Verdict},
-};
+use nsclass_reconcile::namespace::{Basis, Lookups, RuntimeFacts, Situation, Subject, Wanted, damage};
+use nsclass_shared::scope::{Snapshot, Verdict};
 use thiserror::Error;
 
 use super::{home, live::live_namespace, recover};

@@ -6,13 +6,13 @@
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc, time::Duration};
 
 use kube::ResourceExt;
+use nsclass_reconcile::{
+    namespace,
+    namespace::{Basis, Intent, Progress, Report, Requeue},
+};
 use nsclass_shared::{
     api::{BindingStatus, NamespaceClassBinding, conditions, get_condition},
     backoff::random,
-    reconcile::{
-        namespace,
-        namespace::{Basis, Intent, Progress, Report, Requeue},
-    },
     scope::Verdict,
 };
 use tokio::{task::JoinSet, time::Instant};

@@ -6,15 +6,14 @@
 use std::collections::BTreeSet;
 
 use kube::{ResourceExt, api::ListParams};
+use nsclass_reconcile::{catalog::Catalog, live::object::LiveObject, namespace::Search, object::ObjectRef};
+use nsclass_runtime::{PAGE, Scoped, ScopedClient};
 use nsclass_shared::{
     api::InventoryEntry,
-    catalog::Catalog,
     class::CompiledItem,
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names,
-    reconcile::namespace::{LiveObject, ObjectRef, Search},
-    runtime::{PAGE, Scoped, ScopedClient},
 };
 
 use crate::{api::seen::Seen, leader::connect::metadata_only, state::context::Context};

@@ -5,12 +5,14 @@
 use std::sync::Arc;
 
 use kube::core::Status;
-use nsclass_shared::{
-    api_error::Action,
-    identity::Gvk,
-    reconcile::namespace::{Desired, Outcome, Trial, cluster_role_of, is_role_binding},
-    runtime::{ClusterRoles, try_to_create},
+use nsclass_reconcile::{
+    live::role_binding::{cluster_role_of, is_role_binding},
+    namespace::Trial,
+    object::Desired,
+    request::{Outcome, api_error::Action},
 };
+use nsclass_runtime::{ClusterRoles, try_to_create};
+use nsclass_shared::identity::Gvk;
 use tokio_util::sync::CancellationToken;
 
 use super::execute::secrets;

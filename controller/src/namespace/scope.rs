@@ -5,10 +5,10 @@ use std::collections::HashMap;
 
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
+use nsclass_reconcile::class::other_instance;
 use nsclass_shared::{
     config::Settings,
     names,
-    reconcile::class::other_instance,
     scope::{Change, WatchedNamespace},
 };
 

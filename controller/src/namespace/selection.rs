@@ -10,13 +10,14 @@ use kube::{
     Api, ResourceExt,
     api::{DynamicObject, Patch, PatchParams},
 };
+use nsclass_reconcile::catalog::{Catalog, class_label, is_deselected, next_class, selecting};
+use nsclass_runtime::sentence;
 use nsclass_shared::{
     backoff::{jittered, random},
-    catalog::{Catalog, class_label, is_deselected, is_suspended, next_class, selecting},
     mutex::lock,
     names::{CLASS_LABEL, FIELD_MANAGER, SELECTED_ANNOTATION},
-    runtime::sentence,
     scope::Snapshot,
+    suspension::is_suspended,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;

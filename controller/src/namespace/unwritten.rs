@@ -1,6 +1,6 @@
 //! Keeps track of the bindings that cannot be written, so that their classes can report them (class.md C130).
 
-use nsclass_shared::reconcile::namespace::{Outcome, Step};
+use nsclass_reconcile::request::{Outcome, Step};
 use tokio::time::Instant;
 
 use crate::state::{

@@ -6,12 +6,9 @@ use kube::{
     Resource,
     api::{ListParams, ObjectList, Request},
 };
-use nsclass_shared::{
-    identity::ObjectIdentity,
-    reason::Reason,
-    reconcile::namespace::Refusal,
-    runtime::{Scoped, sentence},
-};
+use nsclass_reconcile::object::Refusal;
+use nsclass_runtime::{Scoped, sentence};
+use nsclass_shared::{identity::ObjectIdentity, reason::Reason};
 use serde::Deserialize;
 
 use crate::state::context::Context;

@@ -15,12 +15,12 @@ use std::{
     time::Duration,
 };
 
-use nsclass_shared::{
-    identity::ObjectIdentity,
-    mutex::lock,
-    reason::Reason,
-    reconcile::namespace::{Failure, Outcome, Refusal, Step, Trial},
+use nsclass_reconcile::{
+    namespace::Trial,
+    object::{Failure, Refusal},
+    request::{Outcome, Step},
 };
+use nsclass_shared::{identity::ObjectIdentity, mutex::lock, reason::Reason};
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
     time::{Instant, timeout},
@@ -262,10 +262,8 @@ mod tests {
     use std::future::pending;
 
     use futures::{FutureExt, StreamExt, future::join_all, stream::FuturesUnordered};
-    use nsclass_shared::{
-        api::{BindingSpec, NamespaceClassBinding},
-        reconcile::namespace::ObjectRef,
-    };
+    use nsclass_reconcile::object::ObjectRef;
+    use nsclass_shared::api::{BindingSpec, NamespaceClassBinding};
 
     use super::*;
 

@@ -3,10 +3,8 @@
 use std::net::SocketAddr;
 
 use clap::{Parser, ValueEnum};
-use nsclass_shared::{
-    config::Config,
-    runtime::{CommonArgs, ConfigSource},
-};
+use nsclass_runtime::{CommonArgs, ConfigSource};
+use nsclass_shared::config::Config;
 
 /// Applies the objects of each `NamespaceClass` to the namespaces that use it, and repairs changes to them.
 ///

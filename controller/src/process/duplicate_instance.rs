@@ -8,10 +8,8 @@ use kube::{
     Api, ResourceExt,
     api::{ListParams, Patch, PatchParams},
 };
-use nsclass_shared::{
-    names::{FIELD_MANAGER, controller_lease, installation_label},
-    runtime::{GetIfExists, Unscoped},
-};
+use nsclass_runtime::{GetIfExists, Unscoped};
+use nsclass_shared::names::{FIELD_MANAGER, controller_lease, installation_label};
 use serde_json::json;
 use thiserror::Error;
 

@@ -25,11 +25,11 @@ use kube::{
     api::{Patch, PatchParams},
     runtime::watcher::{self, Event},
 };
+use nsclass_runtime::{Latch, Unscoped, WATCH_SECONDS, follow_watch, sentence, watch_own};
 use nsclass_shared::{
     config::Config,
     lease::Lost,
     names::{FIELD_MANAGER, RELEASED_ANNOTATION, WITHOUT_WRITEBACK_ANNOTATION, controller_lease},
-    runtime::{Latch, Unscoped, WATCH_SECONDS, follow_watch, sentence, watch_own},
 };
 use prometheus::IntCounterVec;
 use serde_json::json;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use nsclass_shared::runtime::Readiness;
+use nsclass_runtime::Readiness;
 
 use crate::state::context::Context;
 

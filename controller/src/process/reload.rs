@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use kube::ResourceExt;
-use nsclass_shared::{config::Settings, runtime::Scope};
+use nsclass_runtime::Scope;
+use nsclass_shared::config::Settings;
 
 use crate::{namespace::scope, state::context::Context, watch::watches};
 

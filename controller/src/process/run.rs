@@ -9,14 +9,14 @@ use kube::{
     api::{ApiResource, DynamicObject},
     runtime::{WatchStreamExt, reflector::store::Writer, watcher::Config as WatchConfig},
 };
+use nsclass_runtime::{
+    Latch, Leads, Scope, ScopeTask, ServedKinds, Supervisor, Timeline, WATCH_SECONDS, follow_config, listen,
+    serve_admin, stop_on_signal, watch_cluster,
+};
 use nsclass_shared::{
     api::{NamespaceClass, NamespaceClassBinding},
     config::Settings,
     names,
-    runtime::{
-        Latch, Leads, Scope, ScopeTask, ServedKinds, Supervisor, Timeline, WATCH_SECONDS, follow_config, listen,
-        serve_admin, stop_on_signal, watch_cluster,
-    },
 };
 use tokio_util::sync::CancellationToken;
 

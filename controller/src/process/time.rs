@@ -6,10 +6,8 @@ use kube::{
     Api, ResourceExt,
     api::{DynamicObject, ListParams, PartialObjectMeta},
 };
-use nsclass_shared::{
-    api::NamespaceClass,
-    runtime::{Timeline, WentBack},
-};
+use nsclass_runtime::{Timeline, WentBack};
+use nsclass_shared::api::NamespaceClass;
 
 use crate::state::context::Context;
 

@@ -5,10 +5,8 @@
 
 use std::sync::Arc;
 
-use nsclass_shared::{
-    names::writeback_lease,
-    runtime::{Latch, Supervisor},
-};
+use nsclass_runtime::{Latch, Supervisor};
+use nsclass_shared::names::writeback_lease;
 use nsclass_writeback::{Process, report::Leadership};
 use tokio_util::sync::CancellationToken;
 

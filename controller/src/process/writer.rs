@@ -5,14 +5,10 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
 use arc_swap::ArcSwap;
-use nsclass_shared::{
-    config::Settings,
-    names::writeback_lease,
-    runtime::{
-        Latch, Readiness, ReloadMetrics, Scope, ServedKinds, Supervisor, follow_config, listen, serve_admin,
-        stop_on_signal,
-    },
+use nsclass_runtime::{
+    Latch, Readiness, ReloadMetrics, Scope, ServedKinds, Supervisor, follow_config, listen, serve_admin, stop_on_signal,
 };
+use nsclass_shared::{config::Settings, names::writeback_lease};
 use nsclass_writeback::Process;
 use prometheus::Registry;
 use tokio_util::sync::CancellationToken;

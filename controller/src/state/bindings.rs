@@ -12,7 +12,8 @@ use std::{
 };
 
 use kube::{Api, Client, ResourceExt, core::ObjectMeta};
-use nsclass_shared::{api::NamespaceClassBinding, mutex::lock, runtime::GetIfExists};
+use nsclass_runtime::GetIfExists;
+use nsclass_shared::{api::NamespaceClassBinding, mutex::lock};
 use thiserror::Error;
 
 pub(crate) use guarded::Guarded;

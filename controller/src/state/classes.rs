@@ -13,15 +13,17 @@ use kube::{
     api::{ApiResource, DynamicObject},
     runtime::reflector::{ObjectRef, Store},
 };
+use nsclass_reconcile::{
+    catalog::{Catalog, ParsedClass},
+    rollout::undo::UndoMark,
+};
+use nsclass_runtime::{Scopes, ServedKinds};
 use nsclass_shared::{
     api::NamespaceClass,
-    catalog::{Catalog, ParsedClass},
     class::{CompiledClass, copy::Source},
     identity::Gvk,
     mutex::lock,
     names,
-    rollout::undo::UndoMark,
-    runtime::{Scopes, ServedKinds},
 };
 
 use super::{revisions::Revisions, sources::Sources};

@@ -5,11 +5,9 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{Client, core::PartialObjectMeta};
-use nsclass_shared::{
-    catalog,
-    config::Settings,
-    runtime::{Latch, Scope, ScopedClient, ServedKinds},
-};
+use nsclass_reconcile::catalog;
+use nsclass_runtime::{Latch, Scope, ScopedClient, ServedKinds};
+use nsclass_shared::config::Settings;
 
 use crate::{
     certs::Report,

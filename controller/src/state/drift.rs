@@ -22,12 +22,12 @@ use std::{
     sync::Mutex,
 };
 
+use nsclass_reconcile::namespace::{Coverage, Report, Suspect};
+use nsclass_runtime::{ClusterRoles, Latch};
 use nsclass_shared::{
     api::{BindingStatus, InventoryEntry},
     identity::{GroupKind, Gvk, ObjectIdentity},
     mutex::lock,
-    reconcile::namespace::{Coverage, Report, Suspect},
-    runtime::{ClusterRoles, Latch},
 };
 use tokio::{
     sync::watch::{Receiver, Sender},

@@ -14,14 +14,14 @@ use kube::{
     Client, ResourceExt,
     runtime::events::{Event, EventType, Recorder, Reporter},
 };
+use nsclass_reconcile::namespace::{Intent, Report};
+use nsclass_runtime::ScopeHandle;
 use nsclass_shared::{
     class::rank::Rank,
     identity::ObjectIdentity,
     mutex::lock,
     names,
     reason::Reason,
-    reconcile::namespace::{Intent, Report},
-    runtime::ScopeHandle,
     scope::Verdict,
     text::{first_few, with_remedy},
 };

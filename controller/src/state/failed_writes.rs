@@ -9,7 +9,8 @@ use std::{
     time::Duration,
 };
 
-use nsclass_shared::{mutex::lock, reconcile::namespace::Refusal};
+use nsclass_reconcile::object::Refusal;
+use nsclass_shared::mutex::lock;
 use tokio::time::Instant;
 
 /// How long a write must keep failing before the status of a class says so. A restart of the API server takes less.

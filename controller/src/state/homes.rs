@@ -13,12 +13,8 @@ use std::{
 
 use jiff::Timestamp;
 use kube::ResourceExt;
-use nsclass_shared::{
-    claims::{home_of, is_home},
-    mutex::lock,
-    names::HOME_LABEL,
-    scope::WatchedNamespace,
-};
+use nsclass_reconcile::claims::{home_of, is_home};
+use nsclass_shared::{mutex::lock, names::HOME_LABEL, scope::WatchedNamespace};
 use tokio::time::Instant;
 
 use crate::{metrics::homes::Series, state::queue::WorkQueue};

@@ -2,10 +2,8 @@
 
 use arc_swap::ArcSwapOption;
 use jiff::Timestamp;
-use nsclass_shared::{
-    licence::{Document, GateMode, state},
-    runtime::Latch,
-};
+use nsclass_runtime::Latch;
+use nsclass_shared::licence::{Document, GateMode, state};
 use tokio::sync::Notify;
 
 /// Decides which namespaces wait for a licence.

@@ -3,11 +3,8 @@
 use std::sync::Mutex;
 
 use jiff::Timestamp;
-use nsclass_shared::{
-    config::Config,
-    mutex::lock,
-    reconcile::namespace::{Paces, Progress, pace::Waits},
-};
+use nsclass_reconcile::namespace::{Paces, Progress, pace::Waits};
+use nsclass_shared::{config::Config, mutex::lock};
 
 use super::bindings::Bindings;
 

@@ -17,16 +17,18 @@ use kube::{
     Api, Client, ResourceExt,
     api::{ListParams, Patch, PatchParams, PostParams, Request},
 };
+use nsclass_reconcile::{
+    catalog::{Parts, parse_revision},
+    class::KeptRevisions,
+    rollout::history::RolloutHistory,
+};
+use nsclass_runtime::{GetIfExists, Unscoped, deletion};
 use nsclass_shared::{
     api::Revision,
-    catalog::{Parts, parse_revision},
     class::copy::Source,
     json::escaped,
     mutex::lock,
     names::{FIELD_MANAGER, FIRST_NUMBER_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
-    reconcile::class::KeptRevisions,
-    rollout::history::RolloutHistory,
-    runtime::{GetIfExists, Unscoped, deletion},
 };
 use serde_json::{Map, Value, json};
 

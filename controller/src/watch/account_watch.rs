@@ -10,9 +10,9 @@ use kube::{
     core::PartialObjectMeta,
     runtime::watcher::{self, Event},
 };
+use nsclass_runtime::{FailureLog, WATCH_SECONDS, follow_watch, watch_cluster};
 use nsclass_shared::{
     api::{BindingStatus, NamespaceClassBinding},
-    runtime::{FailureLog, WATCH_SECONDS, follow_watch, watch_cluster},
     scope::Verdict,
 };
 use tokio::time::Instant;

@@ -11,10 +11,10 @@ use kube::{
     api::DynamicObject,
     runtime::watcher::{self, Event},
 };
+use nsclass_runtime::{FailureLog, Unscoped, WATCH_SECONDS, watch_cluster};
 use nsclass_shared::{
     class::copy::{Content, Source},
     reason::Reason,
-    runtime::{FailureLog, Unscoped, WATCH_SECONDS, watch_cluster},
 };
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;

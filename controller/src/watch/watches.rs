@@ -13,10 +13,8 @@ use kube::{
         watcher::{self, Event},
     },
 };
-use nsclass_shared::{
-    names,
-    runtime::{Latch, follow_watch},
-};
+use nsclass_runtime::{Latch, follow_watch};
+use nsclass_shared::names;
 use tokio_util::sync::CancellationToken;
 
 use crate::state::context::{Context, WatchedDefinition};

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use super::{
     Files,
     inspect::{Inspected, inspect},
-    unrendered::Local,
 };
 use crate::{
     kustomization::FILE_NAMES,
@@ -47,6 +46,14 @@ pub(crate) struct Application {
     /// Its objects before any edit, if the patches for all other objects are left out. They are not determined again,
     /// because an object that an edit deletes would then look like one from a remote base.
     pub(super) local: Option<Local>,
+}
+
+/// The objects that the files of an application define.
+#[derive(Debug, Clone)]
+pub(super) struct Local {
+    /// Kind and name, as they are written.
+    pub(super) objects: BTreeSet<(String, String)>,
+    pub(super) has_affixes: bool,
 }
 
 impl Application {

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::{Application, Files, Overlay};
+use super::{Application, Files, Overlay, repository::Local};
 use crate::{
     kustomization::FILE_NAMES,
     path::FolderPath,
@@ -80,14 +80,6 @@ impl Overlay {
         }
         is_used || foreign.is_empty()
     }
-}
-
-/// The objects that the files of an application define.
-#[derive(Debug, Clone)]
-pub(super) struct Local {
-    /// Kind and name, as they are written.
-    objects: BTreeSet<(String, String)>,
-    has_affixes: bool,
 }
 
 impl Local {

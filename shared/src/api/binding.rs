@@ -12,7 +12,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-pub(crate) use failures::{FailedItem, Failures};
+pub use failures::{FailedItem, Failures};
 
 use super::{Exception, FieldEntry, Host, OnDelete, OptOutDelay, Revision, condition::MAX_CONDITIONS};
 use crate::{
@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The most objects that one binding can record. When a class changes, old and new objects count together.
-pub(crate) const MAX_INVENTORY: usize = 300;
+pub const MAX_INVENTORY: usize = 300;
 
 /// Which class's objects are in the namespace.
 //
@@ -200,7 +200,7 @@ impl BindingStatus {
 
     /// What fails in the namespace. `None` if nothing does, or if the stored `failures` are absent or about another
     /// revision.
-    pub(crate) fn current_failures(&self) -> Option<&Failures> {
+    pub fn current_failures(&self) -> Option<&Failures> {
         let failures = self.failures.as_ref()?;
         let is_current = self.failing_since.is_some() && self.revision == Some(failures.revision);
         is_current.then_some(failures)
@@ -261,7 +261,7 @@ impl NamespaceClassBinding {
     }
 
     /// The previous class of each object and field that waits to be removed.
-    pub(crate) fn waiting_classes(&self) -> impl Iterator<Item = &str> {
+    pub fn waiting_classes(&self) -> impl Iterator<Item = &str> {
         let inventory = self.status.iter().flat_map(|status| &status.inventory);
         let fields = self.status.iter().flat_map(|status| &status.fields).map(|entry| entry.class.as_str());
         inventory.map(|entry| entry.class.as_str()).chain(fields).filter(|class| !class.is_empty())
@@ -318,7 +318,7 @@ pub struct ObjectsGone {
 
 impl ObjectsGone {
     /// A removal that is due `delay` from now.
-    pub(crate) fn after(now: Timestamp, delay: OptOutDelay) -> Self {
+    pub fn after(now: Timestamp, delay: OptOutDelay) -> Self {
         // invariant: a delay is at most 30 days, and no clock of ours is within 30 days of the year 9999.
         let at = now.saturating_add(SignedDuration::try_from(delay.0).unwrap_or(SignedDuration::ZERO)).unwrap_or(now);
         Self { since: Time(now), at: Time(at), class_deleted: false }
@@ -392,8 +392,9 @@ pub struct InventoryEntry {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LostElement {
     /// The path of the list.
-    pub(crate) list: Vec<String>,
-    pub(crate) value: Value,
+    pub list: Vec<String>,
+    /// The element.
+    pub value: Value,
 }
 
 impl InventoryEntry {
@@ -410,7 +411,8 @@ impl InventoryEntry {
     }
 
     /// This new entry in the binding of the namespace `home`.
-    pub(crate) fn for_namespace(self, home: &str) -> Self {
+    #[must_use]
+    pub fn for_namespace(self, home: &str) -> Self {
         Self { elsewhere: self.identity().elsewhere(home).is_some(), ..self }
     }
 

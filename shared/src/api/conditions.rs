@@ -13,7 +13,7 @@ pub const NAMESPACES_SELECTED: &str = "NamespacesSelected";
 /// Of a class with rollouts: whether all namespaces have its latest revision.
 pub const ROLLED_OUT: &str = "RolledOut";
 /// Of a class, and only while it is false: the rollout waits for a condition of an object in a canary.
-pub(crate) const CANARIES_HEALTHY: &str = "CanariesHealthy";
+pub const CANARIES_HEALTHY: &str = "CanariesHealthy";
 /// Of a class or a binding: large removals wait for their turn.
 pub const REMOVALS_WAITING: &str = "RemovalsWaiting";
 /// Of a binding, and only while it is true: access that should be gone is not.
@@ -22,9 +22,9 @@ pub const ACCESS_REMAINS: &str = "AccessRemains";
 /// its class reads.
 pub const MISTYPED_KEYS: &str = "MistypedKeys";
 /// Of a class: some of its namespaces need a licence.
-pub(crate) const LICENCE_REQUIRED: &str = "LicenceRequired";
+pub const LICENCE_REQUIRED: &str = "LicenceRequired";
 /// Of a class, followed by a dot and the name of an instance: some of its namespaces belong to another one.
-pub(crate) const OTHER_INSTANCE: &str = "OtherInstance";
+pub const OTHER_INSTANCE: &str = "OtherInstance";
 /// Of a binding: whether this instance of the operator manages the namespace. Of write-back, followed by a dot and the
 /// name of an instance: the same.
 pub const IN_SCOPE: &str = "InScope";
@@ -37,4 +37,4 @@ pub const STREAMING: &str = "Streaming";
 
 /// Types that a stored class or binding can have, and that nothing updates. They are removed, because they would keep
 /// their last state forever.
-pub(crate) const RETIRED: [&str; 2] = ["GuardEngaged", "Drifted"];
+pub const RETIRED: [&str; 2] = ["GuardEngaged", "Drifted"];

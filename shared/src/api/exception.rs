@@ -89,7 +89,7 @@ pub struct ExceptionCounts {
 
 impl ExceptionCounts {
     /// Counts one exception.
-    pub(crate) fn of(exception: &Exception) -> Self {
+    pub fn of(exception: &Exception) -> Self {
         let is_unused = matches!(exception.state, ExceptionState::NoMatch | ExceptionState::Ignored);
         Self { active: (exception.state == ExceptionState::Active).into(), unused: is_unused.into() }
     }

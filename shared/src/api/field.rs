@@ -53,12 +53,12 @@ pub struct FieldId {
 
 impl FieldId {
     /// Names a field.
-    pub(crate) fn new(kind: Host, field: &str, key: &str) -> Self {
+    pub fn new(kind: Host, field: &str, key: &str) -> Self {
         Self { kind, field: field.to_owned(), key: key.to_owned() }
     }
 
     /// Whether it is the label that enforces a Pod Security level.
-    pub(crate) fn is_guardrail(&self) -> bool {
+    pub fn is_guardrail(&self) -> bool {
         self.kind == Host::Namespace && self.field == "labels" && self.key == crate::names::POD_SECURITY_LABEL
     }
 }
@@ -95,7 +95,7 @@ pub struct FieldEntry {
 
 impl FieldEntry {
     /// The entry of a field that has this value.
-    pub(crate) fn new(id: FieldId, value: String) -> Self {
+    pub fn new(id: FieldId, value: String) -> Self {
         let (from, class) = Default::default();
         Self { id, value, pending: false, found: false, on_delete: None, from, going: false, class }
     }

@@ -74,7 +74,7 @@ impl Literal {
     }
 
     /// The same value with strings in place of all integers.
-    pub(crate) fn quoted(value: &Value) -> Value {
+    pub fn quoted(value: &Value) -> Value {
         match value {
             Value::Number(number) if number.is_i64() => number.to_string().into(),
             Value::Array(list) => list.iter().map(Self::quoted).collect(),

@@ -36,7 +36,7 @@ pub(super) const ALL: &[ItemAnnotation] = &[
 ];
 
 /// Whether this is one of the annotations with which an item instructs the operator.
-pub(crate) fn is_item_annotation(key: &str) -> bool {
+pub fn is_item_annotation(key: &str) -> bool {
     ALL.iter().any(|annotation| annotation.key == key)
 }
 

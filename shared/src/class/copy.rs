@@ -174,7 +174,7 @@ impl Content {
     }
 
     /// Adds the data to a manifest.
-    pub(crate) fn add_data(&self, manifest: &mut Value) {
+    pub fn add_data(&self, manifest: &mut Value) {
         if let Some(fields) = manifest.as_object_mut() {
             fields.extend(self.data.clone());
         }

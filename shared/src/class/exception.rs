@@ -8,6 +8,8 @@
 //! nsclass.io/except-until: LimitRange/defaults=2027-02-01T08:00:00Z
 //! ```
 
+mod open;
+
 use std::{collections::BTreeMap, fmt};
 
 use jiff::Timestamp;
@@ -22,6 +24,7 @@ use crate::{
     names::{EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION},
     text::{distance, excerpt},
 };
+pub use open::Exceptions;
 
 /// The annotations with exceptions.
 pub const ANNOTATIONS: [&str; 2] = [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION];
@@ -105,7 +108,7 @@ pub fn passed_ends(annotations: &BTreeMap<String, String>, now: Timestamp) -> Ve
 }
 
 /// Whether `KIND/NAME` or `KIND.GROUP/NAME` names an object. The letter case of the kind does not matter.
-pub(crate) fn names(entry: &str, kind: &GroupKind, name: &str) -> bool {
+pub fn names(entry: &str, kind: &GroupKind, name: &str) -> bool {
     let Some((word, _)) = entry.split_once('/').filter(|(_, named)| *named == name) else { return false };
     let (word, group) = word.split_once('.').unwrap_or((word, &kind.group));
     word.eq_ignore_ascii_case(&kind.kind) && group == kind.group

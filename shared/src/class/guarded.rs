@@ -57,7 +57,7 @@ impl GuardedKeys {
     }
 
     /// Whether the scope selects namespaces by this label.
-    pub(crate) fn selects_scope(&self, label: &str) -> bool {
+    pub fn selects_scope(&self, label: &str) -> bool {
         self.of_scope.contains(label)
     }
 

@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::{
-    CompiledClass, ItemSettings,
+    CompiledClass, ItemSettings, Leaf,
     condition::{Condition, Holds},
     copy::{self, Source},
     guarded::GuardedKeys,
@@ -55,7 +55,8 @@ pub struct CompiledItem<'t> {
     repeat_lists: Vec<List>,
     /// The elements that have `nsclass.io/when`, sorted by path.
     pub(super) optional: Vec<OptionalElement>,
-    pub(crate) wait_for: Option<WaitFor>,
+    /// The condition that a canary waits for.
+    pub wait_for: Option<WaitFor>,
     /// The items for the same object that come before this one.
     pub(super) yields_to: Vec<Earlier>,
     pub(super) settings: ItemSettings,
@@ -78,21 +79,6 @@ enum Name<'t> {
     Constant(Cow<'t, str>),
     /// Contains variables. The text is compared, because two classes can declare an input differently.
     Templated { text: String, example: Option<String> },
-}
-
-/// A string of a manifest that is a template.
-#[derive(Debug, Clone)]
-pub struct Leaf {
-    /// The path in the manifest.
-    pub path: FieldPath,
-    /// The parsed string.
-    pub template: Template,
-}
-
-impl Leaf {
-    pub(super) fn uses_item(&self) -> bool {
-        self.template.variables().any(|variable| *variable == Variable::Item)
-    }
 }
 
 impl<'t> CompiledItem<'t> {
@@ -128,7 +114,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// A label that it needs and that a namespace lacks, if the keys in the binding give it to that namespace.
-    pub(crate) fn lacking_label(
+    pub fn lacking_label(
         &self,
         recorded: &Variables<'_>,
         labels: &BTreeMap<String, String>,
@@ -151,7 +137,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// The text of a field, if it is the same in every namespace, and not empty.
-    pub(crate) fn constant(&self, path: &[&str]) -> Option<String> {
+    pub fn constant(&self, path: &[&str]) -> Option<String> {
         let text = match self.leaves.iter().find(|leaf| leaf.path.matches(path)) {
             Some(leaf) => leaf.template.constant(),
             None => self.manifest.text(path).map(str::to_owned),
@@ -166,7 +152,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// Whether it gives this namespace an object in another one that is not a grant. Its lists can still give access.
-    pub(crate) fn is_plain_elsewhere(&self, home: &str) -> bool {
+    pub fn is_plain_elsewhere(&self, home: &str) -> bool {
         Rank::of(&self.gvk.group, &self.gvk.kind) == Rank::Plain && self.target().is_some_and(|target| target != home)
     }
 
@@ -203,18 +189,18 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// The variables that its objects are made from, with duplicates.
-    pub(crate) fn content_variables(&self) -> impl Iterator<Item = &Variable> {
+    pub fn content_variables(&self) -> impl Iterator<Item = &Variable> {
         let of_elements = self.optional.iter().flat_map(|element| &element.place.holders);
         self.leaves.iter().flat_map(|leaf| leaf.template.variables()).chain(self.holders()).chain(of_elements)
     }
 
     /// The variables in its templates, its lists and its conditions, with duplicates.
-    pub(crate) fn variables_read(&self) -> impl Iterator<Item = &Variable> {
+    pub fn variables_read(&self) -> impl Iterator<Item = &Variable> {
         self.content_variables().chain(self.when.variables())
     }
 
     /// The keys of the inputs that its objects are made from.
-    pub(crate) fn input_keys(&self) -> BTreeSet<String> {
+    pub fn input_keys(&self) -> BTreeSet<String> {
         self.content_inputs().map(|input| input.key()).collect()
     }
 
@@ -224,12 +210,12 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// What [`Self::is_same_as`] compares, for a hash.
-    pub(crate) fn definition(&self) -> serde_json::Value {
+    pub fn definition(&self) -> serde_json::Value {
         serde_json::json!([self.manifest.to_value(), format!("{:?}", self.inputs())])
     }
 
     /// Whether its content or its condition depends on the input with this name.
-    pub(crate) fn reads_input(&self, name: &str) -> bool {
+    pub fn reads_input(&self, name: &str) -> bool {
         self.inputs().iter().any(|input| input.name == name)
     }
 
@@ -244,7 +230,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// The list for whose elements it gives one object each.
-    pub(crate) fn list(&self) -> &List {
+    pub fn list(&self) -> &List {
         &self.list
     }
 
@@ -253,7 +239,8 @@ impl<'t> CompiledItem<'t> {
         [&self.list].into_iter().chain(&self.repeat_lists)
     }
 
-    pub(crate) fn repeated_lists(&self) -> impl DoubleEndedIterator<Item = (&Repeat, &List)> {
+    /// Each element that repeats, with its source list.
+    pub fn repeated_lists(&self) -> impl DoubleEndedIterator<Item = (&Repeat, &List)> {
         self.repeats.iter().zip(&self.repeat_lists)
     }
 
@@ -334,7 +321,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// Its annotation `nsclass.io/on-delete`.
-    pub(crate) fn on_delete(&self) -> Option<OnDelete> {
+    pub fn on_delete(&self) -> Option<OnDelete> {
         match self.manifest.text(&["metadata", "annotations", ON_DELETE_ANNOTATION])? {
             "Orphan" => Some(OnDelete::Orphan),
             "Delete" => Some(OnDelete::Delete),

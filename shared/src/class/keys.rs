@@ -380,10 +380,10 @@ fn typos(name: &str, meant: &str, is_set: bool) -> Option<usize> {
 
 /// How an entry of `nsclass.io/inherited-keys` begins if its key no longer has the value of the former home
 /// (class.md C112).
-pub(crate) const LAGGING_MARK: &str = "withdrawn:";
+pub const LAGGING_MARK: &str = "withdrawn:";
 
 /// The inherited keys of a claimed namespace that are marked as [`LAGGING_MARK`].
-pub(crate) fn lagging_keys(annotations: &BTreeMap<String, String>) -> impl Iterator<Item = &str> {
+pub fn lagging_keys(annotations: &BTreeMap<String, String>) -> impl Iterator<Item = &str> {
     let entries = annotations.get(INHERITED_ANNOTATION).into_iter().flat_map(|keys| keys.split(','));
     entries.filter_map(|entry| entry.strip_prefix(LAGGING_MARK))
 }

@@ -39,7 +39,7 @@ pub(super) const REMEDY: &str = r#"write ["a", "b"] or a,b on the namespace"#;
 
 /// Where a list comes from. The first operand that has a value counts.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct List(pub(super) Vec<Operand>);
+pub struct List(pub(super) Vec<Operand>);
 
 impl List {
     /// The list that `nsclass.io/for-each` at `path` names.
@@ -93,7 +93,7 @@ impl List {
     }
 
     /// Whether there is no list.
-    pub(crate) fn is_none(&self) -> bool {
+    pub fn is_none(&self) -> bool {
         self.0.is_empty()
     }
 
@@ -103,7 +103,7 @@ impl List {
     }
 
     /// The key in `status.values` for the elements that an object keeps, because its list must not be empty.
-    pub(crate) fn kept_key(&self) -> String {
+    pub fn kept_key(&self) -> String {
         format!(".Kept{}", self.holders().next().map(ToString::to_string).unwrap_or_default())
     }
 
@@ -170,7 +170,7 @@ fn check_name(item: &ItemRef, leaves: &[Leaf]) -> Option<Finding> {
 }
 
 /// [`split`] for an input. It refuses a YAML list, whose dashes would become a part of each name.
-pub(crate) fn split_input(text: &str) -> Option<Vec<String>> {
+pub fn split_input(text: &str) -> Option<Vec<String>> {
     let is_yaml = text.lines().any(|line| line.split_whitespace().next() == Some("-"));
     if is_yaml { None } else { split(text.trim()) }
 }

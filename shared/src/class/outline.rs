@@ -18,12 +18,12 @@ use super::{
     item::Earlier,
     list::List,
     path::{FieldPath, Step},
-    rights::RBAC_GROUP,
     template::{Operand, Template, Variable},
     variables::Variables,
 };
 use crate::{
     api::{NamespaceMetadata, OnDelete},
+    identity::RBAC_GROUP,
     manifest::Manifest,
     names::WHEN_ANNOTATION,
 };

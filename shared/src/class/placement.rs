@@ -88,56 +88,10 @@ fn path() -> FieldPath {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
 
     use serde_json::json;
 
-    use super::*;
-    use crate::{
-        class::{CompiledClass, variables::Variables},
-        config::Config,
-        identity::Gvk,
-        reconcile::namespace::{Rendering, marks::Owner},
-    };
-
-    #[test]
-    fn c26_a_permit_covers_one_kind_in_one_constant_target_and_lifts_no_other_rule() {
-        let permit = ["Secret", "ResourceQuota", "ServiceAccount"].map(|kind| format!("*/{kind} in hub"));
-        let settings =
-            Config::parse(&json!({ "policy": { "permit": permit } }).to_string()).unwrap().settings().unwrap();
-        let labels = BTreeMap::from(["free", "var.nsclass.io/hub"].map(|key| (key.to_owned(), "hub".to_owned())));
-        for (kind, target, field, refusal) in [
-            ("Secret", "hub", "{{ .Namespace.Labels.var.nsclass.io/hub }}", None),
-            ("Secret", "hub", "{{ .Namespace.Labels.free }}", Some("an object in another namespace can use only")),
-            ("Secret", "hub", "kubernetes.io/service-account-token", Some("Denied")),
-            ("Secret", "{{ .Namespace.Labels.var.nsclass.io/hub }}", "", Some("is not pay")),
-            ("Secret", "other", "", Some("*/Secret in other")),
-            ("ConfigMap", "hub", "", Some("*/ConfigMap in hub")),
-            ("ResourceQuota", "hub", "", Some("a guardrail works only in its own namespace")),
-            ("ServiceAccount", "hub", "", Some("is not pay")),
-        ] {
-            let mut item =
-                json!({ "apiVersion": "v1", "kind": kind, "metadata": { "name": "default", "namespace": target } });
-            if !field.is_empty() {
-                item["type"] = json!(field);
-            }
-            let variables = Variables::live("pay", "uid", &labels, &labels, "std");
-            let kinds = |_: &Gvk| Scope::Namespaced;
-            let rendered = CompiledClass::compile("std", &[item]).render_under(
-                &settings.policy,
-                &variables,
-                None,
-                &kinds,
-                &settings.guarded,
-            );
-            let mut given = Rendering::default();
-            given.add(rendered, &settings.policy, &Owner { class: "std", namespace: "pay", uid: "uid" });
-            let places: Vec<_> =
-                given.desired.iter().chain(&given.account).map(|object| object.identity.elsewhere("pay")).collect();
-            assert_eq!(places, Vec::from_iter(refusal.is_none().then_some(Some("hub"))), "{kind} in {target}");
-            assert!(format!("{:?}", given.waiting).contains(refusal.unwrap_or("[]")), "{:?}", given.waiting);
-        }
-    }
+    use crate::config::Config;
 
     #[test]
     fn c26_a_permit_names_neither_a_pattern_nor_the_namespace_of_the_operator() {

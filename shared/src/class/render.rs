@@ -7,7 +7,7 @@ mod access;
 mod attempt;
 mod cilium;
 mod copies;
-pub(crate) mod elsewhere;
+pub mod elsewhere;
 mod emptied;
 mod fallback;
 mod left_out;
@@ -40,8 +40,8 @@ use crate::{
     kinds::{Kinds, Scope},
     names::FOR_EACH_ANNOTATION,
 };
-pub(crate) use access::gives_access;
-pub(crate) use fallback::{Fallback, Fallbacks};
+pub use access::gives_access;
+pub use fallback::{Fallback, Fallbacks};
 pub(super) use left_out::left_out_elements;
 
 /// The items of a class with the values of one namespace, before the policy is checked and marks are added.
@@ -162,7 +162,7 @@ impl CompiledClass<'_> {
     }
 
     /// The recorded `values`, without the elements that their lists have lost since, and without the deleted keys of peers.
-    pub(crate) fn without_additions(
+    pub fn without_additions(
         &self,
         values: &BTreeMap<String, String>,
         today: &Variables<'_>,
@@ -194,22 +194,28 @@ impl CompiledClass<'_> {
 
 /// What both steps work with.
 #[derive(Clone, Copy)]
-pub(crate) struct Renderer<'a> {
-    pub(crate) class: &'a CompiledClass<'a>,
-    pub(crate) policy: &'a Policy,
-    pub(crate) kinds: &'a dyn Kinds,
-    pub(crate) guarded: &'a GuardedKeys,
-    pub(crate) today: Variables<'a>,
+pub struct Renderer<'a> {
+    /// The class.
+    pub class: &'a CompiledClass<'a>,
+    /// What a class may contain.
+    pub policy: &'a Policy,
+    /// The kinds that the cluster serves.
+    pub kinds: &'a dyn Kinds,
+    /// The keys that only trusted users can set.
+    pub guarded: &'a GuardedKeys,
+    /// The keys that the namespace has now.
+    pub today: Variables<'a>,
     /// The recorded keys, also those of the previous class. They show whether a key has changed.
-    pub(crate) keys_in_binding: Option<Variables<'a>>,
+    pub keys_in_binding: Option<Variables<'a>>,
     /// Whether the binding has all keys that the object with this kind and name was made from.
-    pub(crate) has_recorded_all: &'a dyn Fn(&Gvk, &str) -> bool,
+    pub has_recorded_all: &'a dyn Fn(&Gvk, &str) -> bool,
     /// The revision or the class that the namespace gets next.
-    pub(crate) latest: Option<&'a CompiledClass<'a>>,
+    pub latest: Option<&'a CompiledClass<'a>>,
 }
 
 impl Renderer<'_> {
-    pub(crate) fn render(&self, recorded: Option<&Variables<'_>>) -> (RenderedItems, Fallbacks<RenderedObject>) {
+    /// Renders the class with today's keys. The `recorded` keys give what the failed items keep.
+    pub fn render(&self, recorded: Option<&Variables<'_>>) -> (RenderedItems, Fallbacks<RenderedObject>) {
         let attempt = self.render_with_todays_keys();
         self.decide_what_failed_items_keep(attempt, recorded)
     }
@@ -240,7 +246,7 @@ impl RenderedObject {
     }
 
     /// Why the policy denies it, if it does.
-    pub(crate) fn denial(&self, policy: &Policy) -> Option<Finding> {
+    pub fn denial(&self, policy: &Policy) -> Option<Finding> {
         policy.finding(&self.item, &self.gvk, &self.manifest)
     }
 }

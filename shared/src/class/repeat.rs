@@ -28,13 +28,14 @@
 
 use std::collections::BTreeSet;
 
-use super::{Leaf, list, list::List, schema};
+use super::{Leaf, list, list::List};
 use crate::{
     class::{
         finding::{Finding, ItemRef, Reason},
         path::{FieldPath, Step},
         template::{Declarations, Variable},
     },
+    identity::is_built_in,
     json::Json,
     manifest::Manifest,
     names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION},
@@ -102,7 +103,7 @@ fn elements_with_for_each(
             let remedy = "remove one nsclass.io/for-each";
             // A custom kind can have a real field named `nsclass.io/for-each`, and `.Item` then belongs to form 1.
             // Stored classes can have this mistake and must stay valid, so it gets only a warning.
-            let may_be_real_field = whole_manifest_repeats && !schema::is_built_in(group);
+            let may_be_real_field = whole_manifest_repeats && !is_built_in(group);
             if may_be_real_field {
                 return Err(item.warning(Reason::InvalidManifest, &mark_path(), message, remedy));
             }
@@ -181,7 +182,7 @@ pub(super) fn check_allowed_empty<'r>(
 
     let error =
         |message: &str, remedy: &str| item.error(Reason::InvalidManifest, &FieldPath::of(ALLOW_EMPTY), message, remedy);
-    if schema::is_built_in(group) {
+    if is_built_in(group) {
         return Some(error("only a custom kind can have this", "remove the annotation"));
     }
 

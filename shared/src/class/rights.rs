@@ -22,11 +22,8 @@ pub use tiers::unlisted_resource;
 
 use crate::{
     class::{CompiledClass, CompiledItem, finding::ItemRef},
-    identity::Gvk,
+    identity::{Gvk, RBAC_GROUP},
 };
-
-/// The API group of RBAC objects.
-pub const RBAC_GROUP: &str = "rbac.authorization.k8s.io";
 
 /// An RBAC verb.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -11,9 +11,12 @@ use super::{
     CompiledClass, CompiledItem,
     finding::{Finding, Reason},
     path::{FieldPath, Step},
-    rights::RBAC_GROUP,
 };
-use crate::{identity::Gvk, json::Json, text::excerpt};
+use crate::{
+    identity::{Gvk, RBAC_GROUP},
+    json::Json,
+    text::excerpt,
+};
 
 /// The user-facing `ClusterRole`s that come with Kubernetes.
 const BUILT_IN_CLUSTER_ROLES: [&str; 4] = ["admin", "cluster-admin", "edit", "view"];

@@ -18,11 +18,10 @@ use crate::{
         CompiledItem,
         finding::{Finding, Reason, Severity},
     },
-    identity::Gvk,
+    identity::{Gvk, is_built_in},
     kinds::Scope,
     text::distance,
 };
-pub use crate::{identity::is_built_in, text::nearest};
 
 /// The schemas of some kinds.
 #[derive(Debug, Clone, Default)]

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Reports labels that tenants can set, because they could choose their class or its revision with them.
-pub(crate) fn check(path: &FieldPath, selector: Option<&Selector>, guarded: &GuardedKeys) -> Vec<Finding> {
+pub fn check(path: &FieldPath, selector: Option<&Selector>, guarded: &GuardedKeys) -> Vec<Finding> {
     let keys = selector.into_iter().flat_map(Selector::keys);
     let open = keys.filter(|key| !guarded.trusts(&Variable::NamespaceLabel((*key).to_owned())));
     let finding = |key: &str| {

@@ -8,6 +8,7 @@
 
 mod error;
 mod evaluate;
+mod fill;
 mod function;
 mod helm;
 mod input;
@@ -32,6 +33,8 @@ pub(crate) use variable::VariableError;
 pub const OPEN: &str = "{{";
 /// The end of an expression.
 pub const CLOSE: &str = "}}";
+/// How a template names a value of its class.
+const VALUES_PREFIX: &str = ".Values.";
 
 /// A parsed string value.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -185,7 +188,7 @@ impl Template {
     }
 
     /// The function that it lacks to give a number or a boolean, if it is nothing but an input of such a type.
-    pub(crate) fn lacking_cast(&self) -> Option<Cast> {
+    pub fn lacking_cast(&self) -> Option<Cast> {
         match self.whole_input()?.kind {
             InputType::Integer => Some(Cast::Int),
             InputType::Boolean => Some(Cast::Bool),

@@ -16,12 +16,12 @@ use crate::{
         template::{EvaluateError, Operand, Variable},
         variables::Variables,
     },
+    identity::RBAC_GROUP,
     kinds::Scope,
     names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX, WHEN_ANNOTATION},
     text::excerpt,
 };
 
-const RBAC_GROUP: &str = "rbac.authorization.k8s.io";
 const SYSTEM: &str = "system:";
 
 /// Reports untrusted variables in fields that allow only trusted ones.

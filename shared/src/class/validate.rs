@@ -67,7 +67,7 @@ impl CompiledClass<'_> {
             mistakes.extend(shared_name::warn(item, scope, is_elsewhere));
             mistakes.extend(unknown_kind(item, scope));
             mistakes.extend(job_removes_itself(item));
-            mistakes.extend(super::wait_for::warn(item));
+            mistakes.extend(super::wait_for::warn(item.item_ref(), item.gvk(), item.wait_for.as_ref()));
             mistakes.extend(trust::check(item, scope, is_elsewhere, guarded));
             mistakes.extend(trust::system_prefixes(item));
             mistakes.extend(self.mistaken_role(item));

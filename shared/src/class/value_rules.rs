@@ -24,9 +24,9 @@ use serde_json::Value;
 use super::{
     CompiledClass, CompiledItem,
     finding::{Finding, Reason},
-    rights::RBAC_GROUP,
     roles::wrong_kinds,
 };
+use crate::identity::RBAC_GROUP;
 use field::{Field, Mistake, Mistakes};
 pub use network_policy::parse_range;
 pub use pod_security::POD_SECURITY_LEVELS;

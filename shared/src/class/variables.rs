@@ -42,12 +42,7 @@ impl<'a> Variables<'a> {
 
     /// The values that an earlier rendering recorded (class.md C50), without later changes by a tenant. Name and UID of
     /// a namespace never change, so they are not recorded.
-    pub(crate) fn recorded(
-        namespace: &'a str,
-        uid: &'a str,
-        values: &'a BTreeMap<String, String>,
-        class: &'a str,
-    ) -> Self {
+    pub fn recorded(namespace: &'a str, uid: &'a str, values: &'a BTreeMap<String, String>, class: &'a str) -> Self {
         Self { namespace, uid, class, element: None, metadata: Metadata::Recorded(values), lacks_home: false }
     }
 
@@ -69,13 +64,13 @@ impl<'a> Variables<'a> {
 
     /// The values for an item that is from this class.
     #[must_use]
-    pub(crate) fn in_class(self, class: &'a str) -> Self {
+    pub fn in_class(self, class: &'a str) -> Self {
         Self { class, ..self }
     }
 
     /// Says whether the home that the label `nsclass.io/home` names is gone (class.md C112).
     #[must_use]
-    pub(crate) fn with_absent_home(self, lacks_home: bool) -> Self {
+    pub fn with_absent_home(self, lacks_home: bool) -> Self {
         Self { lacks_home, ..self }
     }
 

@@ -12,7 +12,6 @@ use std::time::Duration;
 use crate::{
     api::OptOutDelay,
     class::{
-        CompiledItem,
         finding::{Finding, ItemRef, Reason},
         path::FieldPath,
     },
@@ -28,9 +27,11 @@ const MAX_CONDITION_TYPE_LENGTH: usize = 316;
 
 /// The condition that the object of an item must have in the canaries.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct WaitFor {
-    pub(crate) condition: String,
-    pub(crate) timeout: Duration,
+pub struct WaitFor {
+    /// The type of the condition.
+    pub condition: String,
+    /// How long the object may lack it.
+    pub timeout: Duration,
 }
 
 /// Reads both annotations of an item.
@@ -64,9 +65,9 @@ pub(super) fn read(item: &ItemRef, manifest: &Json<'_>, findings: &mut Vec<Findi
 }
 
 /// Warns if the item has a built-in kind that never has its awaited condition. Every rollout would halt.
-pub(super) fn warn(item: &CompiledItem<'_>) -> Option<Finding> {
-    let awaited = &item.wait_for.as_ref()?.condition;
-    let Gvk { group, kind, .. } = item.gvk();
+pub(super) fn warn(item: &ItemRef, gvk: &Gvk, wait_for: Option<&WaitFor>) -> Option<Finding> {
+    let awaited = &wait_for?.condition;
+    let Gvk { group, kind, .. } = gvk;
     let possible_conditions: &[&str] = match (group.as_str(), kind.as_str()) {
         ("apps", "Deployment") => &["Ready", "Available", "Progressing", "ReplicaFailure"],
         ("apps", "StatefulSet" | "DaemonSet") => &["Ready"],
@@ -97,7 +98,7 @@ pub(super) fn warn(item: &CompiledItem<'_>) -> Option<Finding> {
     let remedy = suggestion.map_or("remove the annotation".to_owned(), |condition| format!("write {condition}"));
     let path = FieldPath::of(["metadata", "annotations", WAIT_FOR_ANNOTATION]);
     let message = format!("a {kind} never has the condition {awaited}, so rollouts will halt");
-    Some(item.item_ref().warning(Reason::InvalidManifest, &path, message, remedy))
+    Some(item.warning(Reason::InvalidManifest, &path, message, remedy))
 }
 
 fn is_condition_type(text: &str) -> bool {
@@ -142,7 +143,9 @@ mod tests {
             let metadata = json!({ "name": "a", "annotations": { WAIT_FOR_ANNOTATION: condition } });
             let class =
                 CompiledClass::compile("std", &[json!({ "apiVersion": version, "kind": kind, "metadata": metadata })]);
-            warn(&class.items()[0]).map(|warning| format!("{}; {}", warning.message, warning.remedy))
+            let item = &class.items()[0];
+            warn(item.item_ref(), item.gvk(), item.wait_for.as_ref())
+                .map(|warning| format!("{}; {}", warning.message, warning.remedy))
         };
         assert_eq!(
             [warning("apps/v1", "StatefulSet", "ready"), warning("example.com/v1", "ConfigMap", "Ready")],

@@ -44,12 +44,13 @@ impl GroupKind {
         self.kind == kind && text::same(&self.group, group)
     }
 
-    pub(crate) fn is_stateful_set(&self) -> bool {
+    /// Whether it is `StatefulSet` of the group `apps`.
+    pub fn is_stateful_set(&self) -> bool {
         self.is("apps", "StatefulSet")
     }
 
     /// Whether such an object holds data, or can own volume claims, which would be deleted with it (class.md C37).
-    pub(crate) fn holds_or_owns_data(&self) -> bool {
+    pub fn holds_or_owns_data(&self) -> bool {
         self.holds_data() || self.is_volume() || self.is_stateful_set()
     }
 

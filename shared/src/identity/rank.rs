@@ -58,7 +58,7 @@ impl Rank {
     }
 
     /// Whether a kind has the name of a guardrail, in any letter case and group.
-    pub(crate) fn resembles_guardrail(kind: &str) -> bool {
+    pub fn resembles_guardrail(kind: &str) -> bool {
         ["NetworkPolicy", "ResourceQuota", "LimitRange"].iter().any(|guardrail| guardrail.eq_ignore_ascii_case(kind))
     }
 

@@ -23,16 +23,17 @@ const GROWN: &str = "if the volume has grown, set at least its size in the class
                      namespace's annotation nsclass.io/except";
 
 /// The words by which a failure says that the API server finds a repair invalid (class.md C149).
-pub(crate) const REFUSED_REPAIR: &str = "the API server refuses the repair";
+pub const REFUSED_REPAIR: &str = "the API server refuses the repair";
 /// Its remedy is the same for all kinds, so no kind selects it.
 const REFUSED_REPAIRS: KindFamily = KindFamily("a repair that the API server refuses", |_| false);
-pub(crate) const UNDO_IN_THE_OBJECT: &str =
-    "undo that change in this one object; until then it gets no repair and no edit";
+/// The remedy for a change whose repair the API server refuses.
+pub const UNDO_IN_THE_OBJECT: &str = "undo that change in this one object; until then it gets no repair and no edit";
 
 /// The words by which a failure says that an edit would overwrite a team's key (class.md C34).
-pub(crate) const FILLED_FIRST: &str = "the class begins to set a key that has another value already:";
+pub const FILLED_FIRST: &str = "the class begins to set a key that has another value already:";
 const KEYS_FILLED_FIRST: KindFamily = KindFamily("a key that a team has filled first", |_| false);
-pub(crate) const REMOVE_THE_KEY: &str =
+/// The remedy for a key that a team has filled before the class.
+pub const REMOVE_THE_KEY: &str =
     "remove that key from the object or from the item, or set adoption: Adopt on the class, which overwrites its value";
 
 /// The first row that fits counts.
@@ -140,7 +141,7 @@ const REMEDIES: [(Reason, KindFamily, &str); 24] = [
 
 impl Reason {
     /// What to do about it, for an object of this kind.
-    pub(crate) fn remedy_for(self, kind: &GroupKind) -> &'static str {
+    pub fn remedy_for(self, kind: &GroupKind) -> &'static str {
         REMEDIES
             .iter()
             .find(|(reason, KindFamily(_, fits), _)| *reason == self && fits(kind))

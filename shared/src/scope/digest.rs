@@ -43,7 +43,7 @@ impl Digest {
     }
 
     /// The highest 48 bits, for a gauge. Prometheus stores doubles, which cannot hold the whole digest exactly.
-    pub(crate) fn as_gauge(self) -> i64 {
+    pub fn as_gauge(self) -> i64 {
         i64::try_from(self.0 >> 80).unwrap_or_default()
     }
 }

@@ -47,7 +47,7 @@ impl Entry {
     }
 
     /// When the namespace last entered or left the scope.
-    pub(crate) fn last_flip(&self) -> Option<LastFlip> {
+    pub fn last_flip(&self) -> Option<LastFlip> {
         self.last_flip
     }
 }

@@ -36,7 +36,7 @@ impl ScopeRule {
     }
 
     /// The namespace of the operator.
-    pub(crate) fn operator_namespace(&self) -> &str {
+    pub fn operator_namespace(&self) -> &str {
         &self.operator_namespace
     }
 

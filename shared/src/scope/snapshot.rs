@@ -86,17 +86,17 @@ impl Snapshot {
 
     /// A digest of the rule, the namespaces and their verdicts. It is the same on all replicas with the same state
     /// (S51).
-    pub(crate) fn digest(&self) -> Digest {
+    pub fn digest(&self) -> Digest {
         self.digest.with(Digest::of_rule(&format!("{}\0{}", self.rule.operator_namespace(), self.rule)))
     }
 
     /// The sequence number of this snapshot in this process.
-    pub(crate) fn epoch(&self) -> u64 {
+    pub fn epoch(&self) -> u64 {
         self.epoch
     }
 
     /// How many rules this process has used: 1 until the scope is changed.
-    pub(crate) fn generation(&self) -> u64 {
+    pub fn generation(&self) -> u64 {
         self.generation
     }
 

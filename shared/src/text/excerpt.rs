@@ -4,12 +4,12 @@
 const LONGEST: usize = 60;
 
 /// The text in quotes, on one line, and shortened if it is long.
-pub(crate) fn excerpt(text: &str) -> String {
+pub fn excerpt(text: &str) -> String {
     quoted(text, LONGEST)
 }
 
 /// The same with at most so many characters.
-pub(crate) fn quoted(text: &str, most: usize) -> String {
+pub fn quoted(text: &str, most: usize) -> String {
     match text.char_indices().nth(most) {
         Some((cut, _)) => format!("{:?}…", &text[..cut]),
         None => format!("{text:?}"),

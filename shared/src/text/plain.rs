@@ -7,7 +7,7 @@ const START: &str = " (Status { status: ";
 const ENDS: [&str; 2] = [", details: None })", " }) })"];
 
 /// The text without these responses.
-pub(crate) fn without_debug(text: &str) -> Cow<'_, str> {
+pub fn without_debug(text: &str) -> Cow<'_, str> {
     let mut plain = String::new();
     let mut rest = text;
     while let Some((before, response)) = rest.split_once(START) {
@@ -16,26 +16,4 @@ pub(crate) fn without_debug(text: &str) -> Cow<'_, str> {
         rest = &response[end..];
     }
     if rest.len() == text.len() { Cow::Borrowed(text) } else { Cow::Owned(plain + rest) }
-}
-
-#[cfg(all(test, feature = "runtime"))]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn c55_the_errors_of_kube_lose_their_debug_output() {
-        let causes = json!({ "name": "a", "causes": [{ "reason": "x", "message": "y", "field": "z" }] });
-        for details in [json!(null), causes] {
-            let status = json!({ "status": "Failure", "code": 403, "metadata": {}, "message": "no \"a\"", "reason": "Forbidden", "details": details });
-            let error = kube::Error::Api(serde_json::from_value(status).unwrap());
-            let text = format!("first: {error}; second: {error}.");
-            assert_eq!(
-                without_debug(&text),
-                "first: ApiError: no \"a\": Forbidden; second: ApiError: no \"a\": Forbidden."
-            );
-        }
-        assert_eq!(without_debug("a (Status { status: of a user"), "a (Status { status: of a user");
-    }
 }

@@ -23,7 +23,7 @@ fn files_with(text: &str) -> Vec<String> {
 
 #[test]
 fn c40_only_our_own_objects_are_deleted_without_a_uid() {
-    assert_eq!(files_with("DeleteParams"), ["shared/src/runtime/deletion.rs"]);
+    assert_eq!(files_with("DeleteParams"), ["shared/runtime/src/deletion.rs"]);
     assert_eq!(
         files_with("of_own_object"),
         [
@@ -31,7 +31,7 @@ fn c40_only_our_own_objects_are_deleted_without_a_uid() {
             "cli/src/commands/smoke/cleanup.rs",
             "cli/src/commands/smoke/life.rs",
             "controller/src/state/revisions.rs",
-            "shared/src/runtime/deletion.rs",
+            "shared/runtime/src/deletion.rs",
             "writeback/src/merge/store.rs",
         ]
     );

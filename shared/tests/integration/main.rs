@@ -7,11 +7,9 @@
     reason = "helpers of tests fail as tests do"
 )]
 
-mod answers;
 mod deletions;
 mod lease_laws;
 mod lease_world;
 mod modules;
 mod promises;
-mod versions;
 mod workspace;

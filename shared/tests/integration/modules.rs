@@ -30,6 +30,32 @@ fn there_are_no_circular_imports() {
 }
 
 #[test]
+fn each_module_of_the_reconcile_imports_only_those_above_it_on_its_front_page() {
+    let sources = read("controller/reconcile");
+    let imports = imports(&sources);
+    for (front_page, prefix) in [("lib.rs", ""), ("namespace.rs", "namespace::")] {
+        let layers: Vec<String> = layers(front_page).iter().map(|layer| format!("{prefix}{layer}")).collect();
+        let is_child =
+            |module: &String| module.strip_prefix(prefix).is_some_and(|name| !name.is_empty() && !name.contains("::"));
+        let children: BTreeSet<String> = sources.keys().map(|module| module.join("::")).filter(is_child).collect();
+        assert_eq!(layers.iter().cloned().collect::<BTreeSet<_>>(), children, "the table in {front_page}");
+
+        for (position, layer) in layers.iter().enumerate() {
+            let imported = imports.get(layer).into_iter().flatten();
+            let from_below: Vec<&String> = imported.filter(|other| layers[position..].contains(other)).collect();
+            assert!(from_below.is_empty(), "{layer} imports {from_below:?}");
+        }
+    }
+}
+
+/// The modules in the table of a front page of the reconcile, from top to bottom.
+fn layers(front_page: &str) -> Vec<String> {
+    let text = fs::read_to_string(workspace::root().join("controller/reconcile/src").join(front_page)).unwrap();
+    let rows = text.lines().filter(|line| line.starts_with("//! | "));
+    rows.filter_map(|row| row.split('`').nth(1)).map(str::to_owned).collect()
+}
+
+#[test]
 fn a_circle_below_the_top_level_is_found() {
     let circles = circles_in(&[
         ("a::b", "use super::{c::{X, Y}, Parent};"),
@@ -43,10 +69,11 @@ fn a_circle_below_the_top_level_is_found() {
 #[test]
 fn a_circle_through_a_re_export_is_found() {
     let circles = circles_in(&[
-        ("a", "pub use b::X; pub(crate) use c::{d::Y, Z};"),
+        ("a", "pub use b::X; pub(crate) use c::{d::Y, Z,};"),
         ("a::b", "use crate::a::Y;"),
         ("a::c", "use super::X;"),
         ("a::c::d", ""),
+        ("a::e", "use super::{X,};"),
     ]);
     assert_eq!(circles, ["a::b", "a::c"]);
 }
@@ -155,6 +182,8 @@ fn paths(code: &mut &str, mut base: Vec<String>) -> Vec<Vec<String>> {
     }
     let rest = code.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_');
     match &code[..code.len() - rest.len()] {
+        // After the last comma of a group.
+        "" if !rest.starts_with('*') => return Vec::new(),
         "crate" => base.clear(),
         "super" => drop(base.pop()),
         name => base.push(name.to_owned()),

@@ -1,17 +1,6 @@
 //! Flags for a control plane with a node: pods reach the API server, and the API server reaches the kubelet.
 
-use std::net::Ipv4Addr;
-
-use super::components::Components;
-
-/// The addresses of a node and its pods.
-#[derive(Debug, Clone, Copy)]
-pub struct NodeNetwork {
-    /// The node's own address, at which the API server is reached through the Service `kubernetes`.
-    pub node: Ipv4Addr,
-    /// The range of the pods' addresses, in CIDR notation.
-    pub pods: &'static str,
-}
+use super::{components::Components, options::NodeNetwork};
 
 impl NodeNetwork {
     pub(super) fn controller_manager_flags(&self) -> Vec<String> {

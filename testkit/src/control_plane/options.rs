@@ -1,7 +1,6 @@
 //! Options for a control plane.
 
-use super::NodeNetwork;
-
+use std::net::Ipv4Addr;
 /// How to start a control plane; most tests use the default.
 #[derive(Debug, Clone, Default)]
 pub struct Options {
@@ -31,4 +30,13 @@ impl Options {
         self.controller_manager_flags.push(flag.into());
         self
     }
+}
+
+/// The addresses of a node and its pods.
+#[derive(Debug, Clone, Copy)]
+pub struct NodeNetwork {
+    /// The node's own address, at which the API server is reached through the Service `kubernetes`.
+    pub node: Ipv4Addr,
+    /// The range of the pods' addresses, in CIDR notation.
+    pub pods: &'static str,
 }

@@ -82,7 +82,7 @@ impl Https {
     /// When no port is free.
     pub async fn start(origin: &Origin) -> Result<Self> {
         // Fails if a provider is installed already, which is fine.
-        let _ = nsclass_shared::runtime::tls_provider().install_default();
+        let _ = nsclass_runtime::tls_provider().install_default();
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let address = listener.local_addr()?;
         let (config, ca) = tls()?;
@@ -163,7 +163,7 @@ fn tls() -> Result<(ServerConfig, String)> {
     let names = ["localhost", "127.0.0.1"].map(str::to_owned);
     let certificate = CertificateParams::new(names)?.signed_by(&key, &authority)?;
     let private = PrivateKeyDer::Pkcs8(key.serialize_der().into());
-    let config = ServerConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+    let config = ServerConfig::builder_with_provider(nsclass_runtime::tls_provider().into())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth();
     Ok((config.with_single_cert(vec![certificate.der().clone()], private)?, authority.pem()))

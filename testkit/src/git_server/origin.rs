@@ -11,7 +11,6 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 
-use super::Person;
 use crate::process::ScratchDir;
 
 /// The name of the repository in every address.
@@ -82,14 +81,6 @@ impl Origin {
     /// The directory that the servers use.
     pub(super) fn root(&self) -> &Path {
         self.dir.path()
-    }
-
-    /// A user with a clone of their own.
-    ///
-    /// # Errors
-    /// When git fails.
-    pub fn person(&self, name: &str) -> Result<Person> {
-        Person::new(self, name)
     }
 
     /// The commits of `main`, the newest first.

@@ -13,6 +13,16 @@ pub struct Person {
     dir: ScratchDir,
 }
 
+impl Origin {
+    /// A user with a clone of their own.
+    ///
+    /// # Errors
+    /// When git fails.
+    pub fn person(&self, name: &str) -> Result<Person> {
+        Person::new(self, name)
+    }
+}
+
 impl Person {
     pub(super) fn new(origin: &Origin, name: &str) -> Result<Self> {
         let person = Self { dir: ScratchDir::new("nsclass-person-")? };

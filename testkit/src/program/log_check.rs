@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, ffi::OsString, fmt};
 
 use anyhow::{Context, Result, ensure};
-use nsclass_shared::runtime::LogFormat;
+use nsclass_runtime::LogFormat;
 use serde::de::{Deserializer, Error, IgnoredAny, MapAccess, Visitor};
 
 /// In JSON, the logger adds these keys to the fields of an event.

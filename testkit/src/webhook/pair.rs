@@ -92,7 +92,7 @@ impl ServingFiles {
     pub fn client_config(&self) -> Result<Arc<ClientConfig>> {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(self.ca.as_bytes())?)?;
-        let config = ClientConfig::builder_with_provider(Arc::new(nsclass_shared::runtime::tls_provider()))
+        let config = ClientConfig::builder_with_provider(Arc::new(nsclass_runtime::tls_provider()))
             .with_safe_default_protocol_versions()?
             .with_root_certificates(roots)
             .with_no_client_auth();

@@ -8,7 +8,8 @@ use kube::{
     Api, Client,
     api::{DynamicObject, Patch, PatchParams},
 };
-use nsclass_shared::{names::FIELD_MANAGER, reconcile::namespace::Desired};
+use nsclass_reconcile::object::Desired;
+use nsclass_shared::names::FIELD_MANAGER;
 use nsclass_testkit::{ControlPlane, Identity, audit::Request};
 
 use crate::{

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, ensure};
 use kube::api::{ApiResource, GroupVersionKind};
+use nsclass_reconcile::{live::marks::Owner, namespace::Rendering, object::Desired};
 use nsclass_shared::{
     class::{CompiledClass, guarded::GuardedKeys, policy::Policy, variables::Variables},
     identity::Gvk,
     kinds::Scope,
-    reconcile::namespace::{Desired, Rendering, marks::Owner},
 };
 use serde_json::{Value, json};
 

@@ -6,7 +6,8 @@ use anyhow::{Context, Result, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use k8s_openapi::{ByteString, api::core::v1::Secret};
 use kube::{Api, api::ListParams};
-use nsclass_shared::{names::OBJECT_CLASS_LABEL, reconcile::namespace::Desired};
+use nsclass_reconcile::object::Desired;
+use nsclass_shared::names::OBJECT_CLASS_LABEL;
 use nsclass_testkit::eventually_within;
 use serde_json::json;
 

@@ -13,10 +13,8 @@ use std::{
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
-use nsclass_shared::{
-    runtime::ScopeHandle,
-    scope::{Index, Pick, ScopeRule, Selector, Verdict, WatchedNamespace},
-};
+use nsclass_runtime::ScopeHandle;
+use nsclass_shared::scope::{Index, Pick, ScopeRule, Selector, Verdict, WatchedNamespace};
 use rustix::time::{ClockId, clock_gettime};
 
 /// Changes in one snapshot, as in the product.

@@ -8,9 +8,9 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{Patch, PatchParams};
+use nsclass_runtime::Scope;
 use nsclass_shared::{
     mutex::lock,
-    runtime::Scope,
     scope::{Pick, ScopeRule, Selector},
 };
 use nsclass_testkit::{ControlPlane, Options, World};

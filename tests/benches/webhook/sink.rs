@@ -60,7 +60,7 @@ impl Listener for Tls {
 pub(crate) async fn serve(dir: &Path) -> Result<()> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_file_iter(dir.join("tls.crt"))?.collect();
     let key = PrivateKeyDer::from_pem_file(dir.join("tls.key"))?;
-    let config = ServerConfig::builder_with_provider(Arc::new(nsclass_shared::runtime::tls_provider()))
+    let config = ServerConfig::builder_with_provider(Arc::new(nsclass_runtime::tls_provider()))
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(chain?, key)?;

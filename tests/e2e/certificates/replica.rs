@@ -82,7 +82,7 @@ impl Replica {
         for certificate in trusted {
             roots.add(certificate.clone())?;
         }
-        let config = ClientConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+        let config = ClientConfig::builder_with_provider(nsclass_runtime::tls_provider().into())
             .with_safe_default_protocol_versions()?
             .with_root_certificates(roots)
             .with_no_client_auth();

@@ -8,8 +8,8 @@ use nsclass_controller::{
     leader::{Candidate, LeaderGuard, LeaseApi, Standing, WallClock},
     metrics::Metrics,
 };
+use nsclass_runtime::Latch;
 use nsclass_shared::lease::Timing;
-use nsclass_shared::runtime::Latch;
 use nsclass_testkit::{ControlPlane, Identity};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;

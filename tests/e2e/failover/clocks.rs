@@ -13,7 +13,8 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::Api;
 use nsclass_controller::leader::WallClock;
-use nsclass_shared::{lease::Timing, runtime::Supervisor};
+use nsclass_runtime::Supervisor;
+use nsclass_shared::lease::Timing;
 use nsclass_testkit::{ControlPlane, eventually, holds_for, install::ensure_namespace};
 use tokio_util::sync::CancellationToken;
 

@@ -9,18 +9,18 @@ use kube::{
     ResourceExt,
     core::{ObjectMeta, PartialObjectMetaExt},
 };
+use nsclass_reconcile::claims::{Home, Rules, Unlicensed, Usage, Write};
 use nsclass_shared::{
     api::{ClaimSpec, NamespaceClaim},
-    claims::{Home, Rules, Unlicensed, Usage, Write},
     scope::WatchedNamespace,
 };
 use proptest::{prelude::*, sample::select};
 use serde_json::{Value, json};
 
 use crate::{
-    World,
     laws::list::Law,
     model::{CLASS, Item, Model, OUTSIDE, SIZE, SUSPEND, gives},
+    operator::Operator,
 };
 
 const BUDGET: &str = "nsclass.io/budget";
@@ -101,18 +101,18 @@ impl Team {
     }
 
     /// With `cut`, the leader is killed after so many writes, before it writes a status.
-    pub(crate) fn play(&mut self, events: &[Event], world: &World, cut: Option<usize>) {
+    pub(crate) fn play(&mut self, events: &[Event], operator: &Operator, model: &Model, cut: Option<usize>) {
         for event in events {
             self.happen(event.clone());
         }
-        let rules = Rules { catalog: &world.operator.classes, settings: &world.operator.settings, now: self.now };
+        let rules = Rules { catalog: &operator.classes, settings: &operator.settings, now: self.now };
         self.home.failed.clear();
-        let stored = |key: (String, _)| Some((key.clone(), world.operator.revisions.get(&key.0)?.get(&key.1)?.clone()));
+        let stored = |key: (String, _)| Some((key.clone(), operator.revisions.get(&key.0)?.get(&key.1)?.clone()));
         self.home.revisions = self.home.earlier_revisions(rules).into_iter().filter_map(stored).collect();
         for _ in 0..5 {
             let decision = self.home.decide(rules);
             for (name, write) in decision.writes.iter().take(cut.unwrap_or(usize::MAX)) {
-                self.write(name, write, &world.model);
+                self.write(name, write, model);
             }
             if cut.is_some() {
                 return;
@@ -126,7 +126,7 @@ impl Team {
                     let shown = status.expires_at.as_ref().filter(|_| status.namespace.is_some());
                     self.announced.extend(shown.map(|at| (name.clone(), at.0)));
                 }
-                self.check_reported(rules, &world.model);
+                self.check_reported(rules, model);
                 let again = self.home.decide(rules);
                 return assert!(
                     again.writes.is_empty() && again.marks.is_empty() && again.statuses == decision.statuses,

@@ -16,10 +16,8 @@ mod rollouts;
 use std::{collections::BTreeMap, fmt::Debug};
 
 use jiff::{SignedDuration, Timestamp};
-use nsclass_shared::{
-    api::{BindingStatus, ClassStatus},
-    reconcile::namespace::{Intent, Progress},
-};
+use nsclass_reconcile::namespace::{Intent, Progress};
+use nsclass_shared::api::{BindingStatus, ClassStatus};
 
 use crate::{
     World,

@@ -15,9 +15,19 @@ use kube::{
     ResourceExt,
     core::{ApiResource, DynamicObject},
 };
+use nsclass_reconcile::{
+    catalog::{Catalog, ParsedClass, parse_revision, selecting},
+    class::{Awaited, Caches, ClassPass, KeptRevisions, LeaderFacts, status::FinalizerChange},
+    namespace::{
+        Basis, Cluster, Confirmation, Lookups, Paces, Progress, RuntimeFacts, Search, Situation, Subject, Suspect,
+        Trial, Wanted, damage, reconcile,
+    },
+    object::{Desired, ObjectRef},
+    request::{Outcome, Step},
+    rollout::history::RolloutHistory,
+};
 use nsclass_shared::{
     api::{Host, NamespaceClass, NamespaceClassBinding, Revision},
-    catalog::{Catalog, ParsedClass, parse_revision, selecting},
     class::{
         copy::{Content, Source, Sources},
         selection::Selecting,
@@ -26,14 +36,6 @@ use nsclass_shared::{
     identity::Gvk,
     kinds::Scope,
     names::{CLASS_LABEL, FINALIZER, FIRST_NUMBER_ANNOTATION, RENDERED_ANNOTATION, SELECTED_ANNOTATION},
-    reconcile::{
-        class::{Awaited, Caches, ClassPass, KeptRevisions, LeaderFacts, status::FinalizerChange},
-        namespace::{
-            Basis, Cluster, Confirmation, Desired, Lookups, ObjectRef, Outcome, Paces, Progress, RuntimeFacts, Search,
-            Situation, Step, Subject, Suspect, Trial, Wanted, damage, reconcile,
-        },
-    },
-    rollout::history::RolloutHistory,
     scope::{Index, Snapshot, Verdict, WatchedNamespace},
 };
 use serde_json::{Value, json};

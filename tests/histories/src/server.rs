@@ -6,11 +6,14 @@ pub(crate) mod answer;
 use std::{collections::BTreeMap, sync::Arc};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use nsclass_reconcile::{
+    live::object::{Held, LiveObject},
+    namespace::is_read_whole,
+};
 use nsclass_shared::{
     api::{BindingStatus, Host, InventoryEntry, NamespaceClassBinding},
     identity::ObjectIdentity,
     names::OBJECT_ANNOTATION,
-    reconcile::namespace::{Held, LiveObject, is_read_whole},
     scope::WatchedNamespace,
 };
 use serde::Deserialize;

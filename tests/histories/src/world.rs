@@ -5,11 +5,8 @@ use std::collections::BTreeMap;
 use jiff::SignedDuration;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
-use nsclass_shared::{
-    api::{ClassStatus, Host, Revision, get_condition},
-    catalog::Catalog,
-    reconcile::namespace::Intent,
-};
+use nsclass_reconcile::{catalog::Catalog, namespace::Intent};
+use nsclass_shared::api::{ClassStatus, Host, Revision, get_condition};
 use serde_json::{Value, json};
 
 use crate::{
@@ -58,7 +55,7 @@ impl World {
         let (mut world, mut team) = (Self::new(history.first), Team::new());
         for (event, timing, of_team) in &history.events {
             world.play(event, *timing);
-            team.play(of_team, &world, timing.cut);
+            team.play(of_team, &world.operator, &world.model, timing.cut);
         }
         for (class, _) in world.model.suspended.clone() {
             world.prepare(&Event::Suspend(class, false));

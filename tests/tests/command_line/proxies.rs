@@ -46,7 +46,7 @@ async fn socks(mut client: TcpStream, mut server: TcpStream) -> Result<()> {
 /// Serves until the test ends, and returns the URL. For TLS, it has the certificate of the API server.
 async fn start(terminal: &Terminal, scheme: &'static str) -> Result<String> {
     let pki = terminal.cp.dir().join("pki");
-    let tls = ServerConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+    let tls = ServerConfig::builder_with_provider(nsclass_runtime::tls_provider().into())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(

@@ -1,10 +1,7 @@
 //! The controller with the policies installed, as a `ServiceAccount` with exactly the permissions of the chart; shared by all tests.
 
 use anyhow::Result;
-use nsclass_shared::{
-    class::rights::{RBAC_GROUP, own::Grant},
-    config::Config,
-};
+use nsclass_shared::{class::rights::own::Grant, config::Config, identity::RBAC_GROUP};
 use nsclass_testkit::{
     OPERATOR_NAMESPACE, Operator, OperatorOptions, PATIENT_LEADER,
     install::ensure_namespace,

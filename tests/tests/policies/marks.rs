@@ -1,11 +1,11 @@
 //! `marks.yaml`: only the operator can write marks that name the object itself. Copies of marks on other objects are allowed.
 
 use anyhow::{Result, ensure};
+use nsclass_reconcile::live::marks::{Owner, mark};
 use nsclass_shared::{
     api::Drift,
     identity::{GroupKind, ObjectIdentity},
     names::FIELD_MANAGER,
-    reconcile::namespace::marks::{Owner, mark},
 };
 use serde_json::{Value, json};
 

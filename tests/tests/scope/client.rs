@@ -5,11 +5,8 @@ use std::{fs, path::Path};
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::{ResourceExt, api::ListParams};
-use nsclass_shared::{
-    config::Config,
-    runtime::{Scope, Scoped, ScopedClient},
-    scope::Verdict,
-};
+use nsclass_runtime::{Scope, Scoped, ScopedClient};
+use nsclass_shared::{config::Config, scope::Verdict};
 use nsclass_testkit::eventually;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;

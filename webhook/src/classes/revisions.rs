@@ -19,12 +19,12 @@ use kube::{
     core::ApiResource,
     runtime::watcher::{self, Event},
 };
+use nsclass_runtime::{TextObject, Unscoped, WATCH_SECONDS, sentence, watch_in_pages};
 use nsclass_shared::{
     class::{CompiledItem, ReadClass},
     json::Json,
     mutex::lock,
     names::REVISION_LABEL,
-    runtime::{TextObject, Unscoped, WATCH_SECONDS, sentence, watch_in_pages},
 };
 use serde_json::value::RawValue;
 use tokio_util::sync::CancellationToken;

@@ -5,10 +5,8 @@ use std::{sync::Arc, time::Duration};
 
 use arc_swap::ArcSwapOption;
 use kube::Client;
-use nsclass_shared::{
-    class::schema::{Schemas, is_built_in},
-    runtime::{SchemaReader, sentence},
-};
+use nsclass_runtime::{SchemaReader, sentence};
+use nsclass_shared::{class::schema::Schemas, identity::is_built_in};
 use tokio::{
     sync::Notify,
     time::{sleep, timeout},

@@ -12,11 +12,11 @@ use kube::{
     core::ApiResource,
     runtime::watcher::{self, Event},
 };
+use nsclass_runtime::{TextObject, WATCH_SECONDS, watch_in_pages};
 use nsclass_shared::{
     api::NamespaceClass,
     class::{keys::ClassKeys, rights::to_suspend},
     mutex::lock,
-    runtime::{TextObject, WATCH_SECONDS, watch_in_pages},
 };
 use prometheus::IntCounter;
 use tokio_util::sync::CancellationToken;

@@ -4,7 +4,7 @@ use std::{net::SocketAddr, time::Duration};
 
 use axum::Router;
 use hyper_util::server::graceful::Watcher;
-use nsclass_shared::runtime::{RequestsEnd, serve_requests};
+use nsclass_runtime::{RequestsEnd, serve_requests};
 use tokio::{net::TcpStream, time::timeout};
 
 use super::refusals::{RefusalLog, is_refusal};

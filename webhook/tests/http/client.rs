@@ -49,7 +49,7 @@ pub(crate) fn connector(
 ) -> TlsConnector {
     let mut roots = RootCertStore::empty();
     roots.add(port.root.clone()).unwrap();
-    let builder = ClientConfig::builder_with_provider(Arc::new(nsclass_shared::runtime::tls_provider()))
+    let builder = ClientConfig::builder_with_provider(Arc::new(nsclass_runtime::tls_provider()))
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_root_certificates(roots);

@@ -30,7 +30,7 @@ async fn a17_with_client_cas_only_their_clients_can_connect() {
 async fn a17_a_file_without_cas_is_refused_at_startup() {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), "").unwrap();
-    let pair: std::sync::Arc<nsclass_shared::runtime::ServingPair> = std::sync::Arc::default();
+    let pair: std::sync::Arc<nsclass_runtime::ServingPair> = std::sync::Arc::default();
     let error = nsclass_webhook::tls::Tls::new(pair, Some(file.path())).map(drop).unwrap_err();
     assert!(error.to_string().contains("webhook.clientCA"), "{error:#}");
 }

@@ -81,8 +81,7 @@ impl Port {
         params.subject_alt_names.push(SanType::IpAddress(Ipv4Addr::LOCALHOST.into()));
         let root = params.self_signed(&key).unwrap().der().clone();
         let private = PrivateKeyDer::try_from(key.serialize_der()).unwrap();
-        let pair =
-            CertifiedKey::from_der(vec![root.clone()], private, &nsclass_shared::runtime::tls_provider()).unwrap();
+        let pair = CertifiedKey::from_der(vec![root.clone()], private, &nsclass_runtime::tls_provider()).unwrap();
         let tls = Tls::new(Arc::new(SingleCertAndKey::from(pair)), client_ca).unwrap();
         let served = tokio::spawn(server::serve(listener, tls.clone(), app, closing.clone()));
         Self { address, metrics, root, tls, asked, settled, stopping, closing, served }

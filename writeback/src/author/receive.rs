@@ -13,7 +13,7 @@ use axum::{
 use http::{Method, StatusCode, header};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
-use nsclass_shared::runtime::{Places, serve_requests};
+use nsclass_runtime::{Places, serve_requests};
 use rustls::ServerConfig;
 use subtle::ConstantTimeEq;
 use tokio::{

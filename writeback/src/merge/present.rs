@@ -7,7 +7,7 @@ use std::{
 };
 
 use nsclass_manifests::identity::LiveId;
-use nsclass_shared::reconcile::namespace::Exceptions;
+use nsclass_shared::class::exception::Exceptions;
 use serde_json::Value;
 
 use super::{managers::Managers, origin::Origin, writers::Writers};

@@ -26,10 +26,10 @@ use kube::{
     Api, Client, ResourceExt,
     api::{ListParams, ObjectMeta, PostParams},
 };
+use nsclass_runtime::{GetIfExists, Unscoped, deletion};
 use nsclass_shared::{
     names::{AGREED_STATE_LABEL, INSTANCE_LABEL, MANAGED_BY_LABEL, agreed_state_key},
-    reconcile::namespace::short_hash,
-    runtime::{GetIfExists, Unscoped, deletion},
+    text::short_hash,
 };
 use ring::rand::{SystemRandom, generate};
 use serde_json::json;

@@ -8,9 +8,7 @@ use kube::{
     api::ApiResource,
     runtime::watcher::{Config, Event},
 };
-use nsclass_shared::runtime::{
-    Latch, ScopeHandle, TextObject, WATCH_SECONDS, follow_watch, watch_cluster, watch_namespaced,
-};
+use nsclass_runtime::{Latch, ScopeHandle, TextObject, WATCH_SECONDS, follow_watch, watch_cluster, watch_namespaced};
 use serde::de::DeserializeOwned;
 use tokio_util::sync::CancellationToken;
 

@@ -7,11 +7,11 @@ use std::{
 };
 
 use kube::{Resource, ResourceExt, runtime::watcher::Event};
+use nsclass_runtime::TextObject;
 use nsclass_shared::{
     api::{ClusterWatchRule, GitProvider, GitTarget, WatchRule},
     mutex::lock,
     names::SUSPEND_ANNOTATION,
-    runtime::TextObject,
 };
 use serde::de::DeserializeOwned;
 use serde_json::json;

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use nsclass_runtime::Latch;
 use nsclass_shared::{
     api::{GitTarget, conditions, get_condition},
     reason::Remark,
-    runtime::Latch,
 };
 use prometheus::{IntGauge, IntGaugeVec, Opts};
 use tokio::sync::Semaphore;

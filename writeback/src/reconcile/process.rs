@@ -4,10 +4,8 @@ use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::Client;
-use nsclass_shared::{
-    config::Settings,
-    runtime::{Latch, Scope, ServedKinds},
-};
+use nsclass_runtime::{Latch, Scope, ServedKinds};
+use nsclass_shared::config::Settings;
 use prometheus::{IntCounterVec, Registry};
 
 use crate::report::Leadership;

@@ -9,12 +9,8 @@ use std::{
 use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
-use nsclass_shared::{
-    api::GitProvider,
-    config::Config,
-    runtime::{Scoped, ScopedClient},
-    text::shell_word,
-};
+use nsclass_runtime::{Scoped, ScopedClient};
+use nsclass_shared::{api::GitProvider, config::Config, text::shell_word};
 use tokio::time::{Instant, timeout};
 
 use crate::{

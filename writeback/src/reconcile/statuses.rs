@@ -11,11 +11,11 @@ use kube::{
     Api, Client, Resource, ResourceExt,
     api::{ApiResource, DynamicObject, Patch, PatchParams},
 };
+use nsclass_runtime::Unscoped;
 use nsclass_shared::{
     api::{Assessment, conditions, get_condition, set_condition},
     names,
     reason::Remark,
-    runtime::Unscoped,
 };
 use serde_json::{Value, json};
 

@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::GitTarget, catalog::is_suspended, names::SUSPEND_ANNOTATION, reason::Remark, scope::Snapshot,
+    api::GitTarget, names::SUSPEND_ANNOTATION, reason::Remark, scope::Snapshot, suspension::is_suspended,
     text::with_remedy,
 };
 

@@ -9,9 +9,9 @@ use std::{
 use futures::{StreamExt, stream};
 use jiff::Timestamp;
 use kube::ResourceExt;
+use nsclass_runtime::ScopedClient;
 use nsclass_shared::{
     api::{Assessment, ClusterWatchRule, GitProvider, GitTarget, WatchRule},
-    runtime::ScopedClient,
     scope::{Snapshot as Scope, Verdict},
 };
 use serde_json::{Value, json};

@@ -9,10 +9,10 @@ use nsclass_manifests::{
     limits::Limits,
     overlay::Kustomize,
 };
+use nsclass_runtime::{Listed, ScopedClient, ServedKinds, ServingPair, Supervisor};
 use nsclass_shared::{
     config::{AuditConfig, WritebackConfig},
     kinds::Scope,
-    runtime::{Listed, ScopedClient, ServedKinds, ServingPair, Supervisor},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -116,7 +116,7 @@ async fn listen(
     tasks: &mut Supervisor,
     shutdown: &CancellationToken,
 ) -> anyhow::Result<Arc<Audit>> {
-    let listener = nsclass_shared::runtime::listen(config.address)
+    let listener = nsclass_runtime::listen(config.address)
         .await
         .with_context(|| format!("writeback.audit.address: cannot listen on {}", config.address))?;
 

@@ -11,7 +11,8 @@ use std::{
 
 use kube::{ResourceExt, api::ApiResource, runtime::watcher::Event};
 use nsclass_manifests::identity::LiveId;
-use nsclass_shared::{json::is_private_key, runtime::TextObject};
+use nsclass_runtime::TextObject;
+use nsclass_shared::json::is_private_key;
 use serde_json::{Value, json};
 
 use super::noise::is_published;

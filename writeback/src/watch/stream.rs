@@ -8,9 +8,7 @@ use kube::{
     api::ApiResource,
     runtime::watcher::{self, Config, Event},
 };
-use nsclass_shared::runtime::{
-    ScopeHandle, ServedKinds, TextObject, Unscoped, WATCH_SECONDS, watch_cluster, watch_namespaced,
-};
+use nsclass_runtime::{ScopeHandle, ServedKinds, TextObject, Unscoped, WATCH_SECONDS, watch_cluster, watch_namespaced};
 use prometheus::IntCounter;
 use tokio_util::sync::CancellationToken;
 

@@ -13,12 +13,12 @@ use kube::{
     api::{ApiResource, DynamicObject},
     discovery::{ApiGroup, verbs},
 };
+use nsclass_reconcile::live::object::Ownership;
 use nsclass_shared::{
     api::NamespaceClassBinding,
     class::rank::Rank,
     identity::{GroupKind, ObjectIdentity},
     names::{CLASS_LABEL, MANAGED_LABEL, OBJECT_NAMESPACE_LABEL},
-    reconcile::namespace::Ownership,
     scope::Verdict,
     text::first_few,
 };

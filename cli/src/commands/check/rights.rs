@@ -6,11 +6,11 @@ use k8s_openapi::api::{
     rbac::v1::{ClusterRoleBinding, PolicyRule},
 };
 use kube::{Api, api::PostParams};
+use nsclass_runtime::GetIfExists;
 use nsclass_shared::{
     class::rights::own::{Grant, Place},
     config::{CertificateSource, Config},
     licence::GateMode,
-    runtime::GetIfExists,
 };
 
 use crate::{

@@ -13,12 +13,12 @@ use kube::{
     Api, ResourceExt,
     api::{Patch, PatchParams, PostParams},
 };
+use nsclass_reconcile::claims::ClaimReason;
+use nsclass_runtime::{GetIfExists, deletion};
 use nsclass_shared::{
     api::{ClaimSpec, NamespaceClaim, Ttl},
     backoff::Backoff,
-    claims::ClaimReason,
     names::KEPT_ANNOTATION,
-    runtime::{GetIfExists, deletion},
 };
 use serde_json::json;
 

@@ -12,13 +12,9 @@ use anyhow::{Context, Result, ensure};
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
-use nsclass_shared::{
-    api::NamespaceClaim,
-    claims::{Life, SEPARATOR, is_kept},
-    names::HOME_LABEL,
-    runtime::{GetIfExists, deletion},
-    scope::WatchedNamespace,
-};
+use nsclass_reconcile::claims::{Life, SEPARATOR, is_kept};
+use nsclass_runtime::{GetIfExists, deletion};
+use nsclass_shared::{api::NamespaceClaim, names::HOME_LABEL, scope::WatchedNamespace};
 use serde_json::json;
 
 use super::{ClaimAddress, Named};

@@ -6,10 +6,10 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
+use nsclass_runtime::sentence;
 use nsclass_shared::{
     api::NamespaceClaim,
     names::{HOME_USAGE_ANNOTATION, KEPT_ANNOTATION},
-    runtime::sentence,
 };
 use serde_json::{Value, json};
 

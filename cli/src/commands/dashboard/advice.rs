@@ -1,14 +1,12 @@
 //! What to do about a condition: the remedy of `docs/reference/conditions.md`, and a command that helps.
 
+use nsclass_reconcile::rollout::promote_command;
 use nsclass_shared::{
     api::ClassStatus,
-    class::{
-        inputs::{InputSource, InputValue},
-        schema::nearest,
-    },
+    class::inputs::{InputSource, InputValue},
     names::{CLASS_LABEL, GUARDED_PREFIX},
     reason::{Reason, Remark},
-    rollout::promote_command,
+    text::nearest,
 };
 
 use super::cluster::{Cluster, NO_BINDING, State};

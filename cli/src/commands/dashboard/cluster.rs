@@ -8,13 +8,13 @@ use kube::{
     api::DynamicObject,
     runtime::watcher::{Error, Event, Result},
 };
+use nsclass_reconcile::class::status::NamespaceSummary;
+use nsclass_runtime::sentence;
 use nsclass_shared::{
     api::{ClassStatus, Rollout, conditions, get_condition},
     config::Settings,
     names::{CLASS_LABEL, WHEN_ANNOTATION},
     reason::Reason,
-    reconcile::class::status::NamespaceSummary,
-    runtime::sentence,
     scope::Verdict,
 };
 use serde_json::Value;

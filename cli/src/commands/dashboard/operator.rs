@@ -8,11 +8,11 @@ use k8s_openapi::api::{
     admissionregistration::v1::ValidatingWebhookConfiguration, coordination::v1::Lease, discovery::v1::EndpointSlice,
 };
 use kube::{Api, Client, ResourceExt, api::ListParams};
+use nsclass_runtime::{GetIfExists, sentence};
 use nsclass_shared::{
     config::Settings,
     lease::RefusedWatch,
     names::{INSTANCE_LABEL, RELEASED_ANNOTATION, controller_lease},
-    runtime::{GetIfExists, sentence},
 };
 
 use crate::preview::reader::{Operator, Reader};

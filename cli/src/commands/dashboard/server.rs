@@ -22,10 +22,10 @@ use kube::{
     api::{ApiResource, DynamicObject, ListParams},
     runtime::watcher::{self, Config},
 };
+use nsclass_runtime::{WATCH_SECONDS, watch_in_pages};
 use nsclass_shared::{
     api::{NamespaceClass, NamespaceClassBinding},
     names::{CLASS_LABEL, HOME_LABEL},
-    runtime::{WATCH_SECONDS, watch_in_pages},
     scope::Selector,
 };
 use serde::Deserialize;

@@ -1,16 +1,14 @@
 //! `nsclass explain NAMESPACE KIND/NAME`: finds the object that the user means, and prints where its fields come from.
 
 use anyhow::{Result, anyhow};
+use nsclass_reconcile::live::fields::paths;
 use nsclass_shared::{
     api::NamespaceClassBinding,
-    class::{
-        path::{FieldPath, Step},
-        schema::nearest,
-    },
+    class::path::{FieldPath, Step},
     identity::ObjectIdentity,
     names::{FIELD_MANAGER, OBJECT_CLASS_LABEL},
-    reconcile::namespace::fields::paths,
     scope::WatchedNamespace,
+    text::nearest,
 };
 use serde_json::{Value, json};
 

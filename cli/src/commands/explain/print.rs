@@ -3,10 +3,8 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use nsclass_shared::{
-    class::{inputs::InputValue, skipped::Skipped},
-    reconcile::namespace::failure_message,
-};
+use nsclass_reconcile::namespace::failure_message;
+use nsclass_shared::class::{inputs::InputValue, skipped::Skipped};
 
 use crate::{
     escape::one_line,

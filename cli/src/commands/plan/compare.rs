@@ -20,11 +20,9 @@ use std::{
 
 use anyhow::{Result, ensure};
 use kube::ResourceExt;
+use nsclass_reconcile::{catalog::Catalog, claims::is_home, namespace::suspension};
 use nsclass_shared::{
-    catalog::Catalog,
-    claims::is_home,
     names::HOME_LABEL,
-    reconcile::namespace::suspension,
     scope::{Verdict, WatchedNamespace},
 };
 

@@ -2,6 +2,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{ResourceExt, api::DynamicObject};
+use nsclass_reconcile::{live::object::LiveObject, object::Refusal, request::Outcome};
 use nsclass_shared::{
     class::copy::Sources,
     config::Config,
@@ -9,7 +10,6 @@ use nsclass_shared::{
     kinds::Scope,
     names::{EXCEPT_ANNOTATION, POD_SECURITY_LABEL},
     reason::Reason,
-    reconcile::namespace::{LiveObject, Outcome, Refusal},
     scope::WatchedNamespace,
 };
 use proptest::prelude::*;

@@ -6,10 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule, Role, RoleBinding, RoleRef, Subject};
 use kube::core::ObjectMeta;
-use nsclass_shared::class::rights::{
-    RBAC_GROUP, Verb,
-    grant::{Spelled, is_given, rules},
-    own::AGGREGATE_LABEL,
+use nsclass_shared::{
+    class::rights::{
+        Verb,
+        grant::{Spelled, is_given, rules},
+        own::AGGREGATE_LABEL,
+    },
+    identity::RBAC_GROUP,
 };
 use serde_json::{Value, json};
 

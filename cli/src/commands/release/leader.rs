@@ -9,10 +9,10 @@ use kube::{
     Api, Resource, ResourceExt,
     api::{ObjectMeta, Patch, PostParams},
 };
+use nsclass_runtime::GetIfExists;
 use nsclass_shared::{
     lease::LONGEST_LEASE,
     names::{RELEASED_ANNOTATION, controller_lease, writeback_lease},
-    runtime::GetIfExists,
 };
 use serde_json::json;
 use tokio::time::sleep;

@@ -12,11 +12,11 @@ use kube::{
     api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams},
     core::PartialObjectMeta,
 };
+use nsclass_runtime::{GetIfExists, deletion};
 use nsclass_shared::{
     api::{NamespaceClass, NamespaceClassBinding},
     config::CertificatesConfig,
     names::{FINALIZER, INSTANCE_LABEL, MANAGED_BY_LABEL},
-    runtime::{GetIfExists, deletion},
 };
 use serde_json::{Value, json};
 

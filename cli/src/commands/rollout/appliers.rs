@@ -15,7 +15,8 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_manifests::appliers::{HELM, Tool};
-use nsclass_shared::{class::budget::MAX_CLIENT_SIDE_BYTES, reconcile::namespace::fields::merge_patch};
+use nsclass_reconcile::live::fields::merge_patch;
+use nsclass_shared::class::budget::MAX_CLIENT_SIDE_BYTES;
 use serde_json::{Value, json};
 
 use crate::{

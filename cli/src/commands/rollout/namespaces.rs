@@ -8,13 +8,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client, ResourceExt};
+use nsclass_reconcile::{
+    catalog::{Catalog, class_of},
+    class::{awaits_label, status::NamespaceSummary},
+};
+use nsclass_runtime::GetIfExists;
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision},
-    catalog::{Catalog, class_of},
     config::Settings,
     names::CLASS_LABEL,
-    reconcile::class::{awaits_label, status::NamespaceSummary},
-    runtime::GetIfExists,
     scope::{Selector, Verdict, WatchedNamespace},
 };
 

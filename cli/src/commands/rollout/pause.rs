@@ -7,7 +7,8 @@ use kube::{
     Api, Client, ResourceExt,
     api::{DynamicObject, Patch, PatchParams},
 };
-use nsclass_shared::{api::ClassStatus, catalog::Catalog, names::UNDO_ANNOTATION, rollout::undo::UndoMark};
+use nsclass_reconcile::{catalog::Catalog, rollout::undo::UndoMark};
+use nsclass_shared::{api::ClassStatus, names::UNDO_ANNOTATION};
 use serde_json::{Value, json};
 
 use super::appliers::{Applied, PAUSED};

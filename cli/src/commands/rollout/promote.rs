@@ -8,10 +8,8 @@ use kube::{
     Client, ResourceExt,
     api::{DynamicObject, Patch, PatchParams},
 };
-use nsclass_shared::{
-    api::{ClassStatus, Promotion, Revision, conditions, get_condition},
-    catalog::Catalog,
-};
+use nsclass_reconcile::catalog::Catalog;
+use nsclass_shared::api::{ClassStatus, Promotion, Revision, conditions, get_condition};
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 

@@ -5,13 +5,9 @@ use std::{process::ExitCode, time::Duration};
 use anyhow::{Context, Result};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::Client;
-use nsclass_shared::{
-    api::{ClassStatus, NamespaceCounts, Revision},
-    catalog::Catalog,
-    reconcile::class::refused_write,
-    rollout::promote_command,
-    runtime::sentence,
-};
+use nsclass_reconcile::{catalog::Catalog, class::refused_write, rollout::promote_command};
+use nsclass_runtime::sentence;
+use nsclass_shared::api::{ClassStatus, NamespaceCounts, Revision};
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::{Instant, sleep};

@@ -22,7 +22,8 @@ use std::process::ExitCode;
 use anyhow::{Result, anyhow};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::Client;
-use nsclass_shared::{catalog::Catalog, runtime::sentence};
+use nsclass_reconcile::catalog::Catalog;
+use nsclass_runtime::sentence;
 
 use super::{Class, revision::RevisionName};
 use crate::output::{Output, Style};

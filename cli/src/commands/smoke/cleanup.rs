@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::{Api, ResourceExt};
-use nsclass_shared::runtime::{GetIfExists, deletion};
+use nsclass_runtime::{GetIfExists, deletion};
 
 use super::trial::{Trial, patching};
 use crate::{

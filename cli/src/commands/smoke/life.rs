@@ -6,12 +6,12 @@ use k8s_openapi::api::{
     rbac::v1::ClusterRole,
 };
 use kube::{Api, api::Patch};
+use nsclass_runtime::{GetIfExists, deletion};
 use nsclass_shared::{
     api::{NamespaceClassBinding, conditions, get_condition},
     class::rights::own::{AGGREGATE_LABEL, KIND_VERBS},
     names::CLASS_LABEL,
     reason::Reason,
-    runtime::{GetIfExists, deletion},
 };
 use serde_json::json;
 

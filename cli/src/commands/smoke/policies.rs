@@ -8,10 +8,8 @@ use k8s_openapi::api::{
     rbac::v1::{Role, RoleBinding},
 };
 use kube::Api;
-use nsclass_shared::{
-    names::{MANAGED_LABEL, OBJECT_ANNOTATION},
-    runtime::GetIfExists,
-};
+use nsclass_runtime::GetIfExists;
+use nsclass_shared::names::{MANAGED_LABEL, OBJECT_ANNOTATION};
 use serde_json::json;
 
 use super::{

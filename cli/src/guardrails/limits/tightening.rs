@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use nsclass_shared::claims::{Amounts, quantity};
+use nsclass_reconcile::claims::{Amounts, quantity};
 
 use super::{Bounds, Limit, Limits, Range};
 use crate::guardrails::amounts::Resources;

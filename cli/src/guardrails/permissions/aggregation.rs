@@ -5,7 +5,10 @@ use std::{
     sync::{Arc, LazyLock},
 };
 
-use nsclass_shared::{class::rights::RBAC_GROUP, identity::ObjectIdentity, scope::Selector};
+use nsclass_shared::{
+    identity::{ObjectIdentity, RBAC_GROUP},
+    scope::Selector,
+};
 use serde_json::{Value, json};
 
 use super::Rules;

@@ -9,15 +9,17 @@ use std::{
 };
 
 use kube::ResourceExt;
+use nsclass_reconcile::{
+    catalog::ClassFacts,
+    namespace::{ClassState, Target, Version, last_applied},
+};
 use nsclass_shared::{
     api::{Adoption, NamespaceClassBinding, Revision},
-    catalog::ClassFacts,
     class::{
         CompiledClass, CompiledItem, finding::ItemRef, path::FieldPath, render::RenderedObject, variables::Variables,
     },
     identity::ObjectIdentity,
     mutex::lock,
-    reconcile::namespace::{ClassState, Target, Version, last_applied},
     scope::WatchedNamespace,
 };
 use serde_json::Value;

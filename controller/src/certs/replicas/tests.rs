@@ -4,7 +4,7 @@ use std::{fs, sync::Arc};
 
 use jiff::{SignedDuration, Timestamp};
 use nsclass_certs::authority::Authority;
-use nsclass_shared::runtime::ServingPair;
+use nsclass_runtime::ServingPair;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 

@@ -5,11 +5,12 @@ use kube::{
     api::{ApiResource, DynamicObject, Request},
     core::{PartialObjectMeta, Status, request::Error as RequestError},
 };
-use nsclass_shared::{
-    api_error::Action,
-    reason::Reason,
-    reconcile::namespace::{ObjectRef, Outcome, Precondition, Refusal, Write},
+use nsclass_reconcile::{
+    object::{ObjectRef, Refusal},
+    request::{Outcome, Precondition, api_error::Action},
+    write::Write,
 };
+use nsclass_shared::reason::Reason;
 use serde_json::Value;
 
 use super::{content, write_log::WriteLog};
@@ -101,7 +102,7 @@ impl Sender<'_> {
             Err(error) => error,
         };
 
-        let outcome = api_errors::outcome(&error, Action::of(write), &object.identity, resource);
+        let outcome = api_errors::outcome(&error, write.action(), &object.identity, resource);
         if matches!(&outcome, Outcome::Refused(refusal) if refusal.reason == Reason::KindNotFound) {
             // The cached discovery of this API group is outdated.
             context.kinds.forget_group(&object.identity.group);
@@ -135,7 +136,8 @@ fn apply_request(url: &str, name: &str, write: &Write<'_>) -> Result<http::Reque
 
 #[cfg(test)]
 mod tests {
-    use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::Cause};
+    use nsclass_reconcile::request::Cause;
+    use nsclass_shared::identity::ObjectIdentity;
     use serde_json::json;
 
     use super::*;

@@ -14,18 +14,19 @@ use kube::{
     api::{ApiResource, PatchParams, Request},
     core::request::Error as RequestError,
 };
-use nsclass_shared::{
-    api_error::Action,
-    class::rank::Rank,
-    reason::Reason,
-    reconcile::namespace::{
-        Inspected, ObjectRef, Outcome, Refusal, Write, admission_changed, adoption, altered,
+use nsclass_reconcile::{
+    live::{
+        adoption,
+        altered::{admission_changed, altered, lacking, opened},
         content::content,
         fields::{changed_by, merge_patch},
-        lacking, opened,
     },
-    runtime::Scoped,
+    object::{ObjectRef, Refusal},
+    request::{Inspected, Outcome, api_error::Action},
+    write::Write,
 };
+use nsclass_runtime::Scoped;
+use nsclass_shared::{class::rank::Rank, reason::Reason};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 

@@ -11,9 +11,9 @@ use kube::{
     Api, Resource, ResourceExt,
     api::{ApiResource, PartialObjectMeta, PostParams},
 };
-use nsclass_shared::{
-    api::NamespaceClassBinding, api_error::Action, names, reconcile::namespace::Outcome, runtime::deletion,
-};
+use nsclass_reconcile::request::{Outcome, api_error::Action};
+use nsclass_runtime::deletion;
+use nsclass_shared::{api::NamespaceClassBinding, names};
 
 use super::apply::METADATA_FIRST;
 use crate::{

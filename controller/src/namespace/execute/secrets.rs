@@ -4,7 +4,7 @@
 //! in bindings, events and the log.
 
 use k8s_openapi::ByteString;
-use nsclass_shared::reconcile::namespace::{Outcome, Step};
+use nsclass_reconcile::request::{Outcome, Step};
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -1,9 +1,7 @@
 //! Logs the write of a step, if it has changed its object (class.md C135).
 
-use nsclass_shared::{
-    identity::ObjectIdentity,
-    reconcile::namespace::{Cause, Precondition, Purpose, Step},
-};
+use nsclass_reconcile::request::{Cause, Precondition, Purpose, Step};
+use nsclass_shared::identity::ObjectIdentity;
 
 use crate::{
     change_log::{Change, ChangedObject},

@@ -83,7 +83,7 @@ impl Resource for Guarded {
 
 #[cfg(test)]
 mod tests {
-    use nsclass_shared::reconcile::namespace::damage;
+    use nsclass_reconcile::namespace::damage;
 
     use super::*;
 

@@ -1,17 +1,19 @@
-//! The requests behind [`nsclass_shared::reconcile::namespace::Wanted`]. They are sent only for what was not read yet: earlier revisions,
+//! The requests behind [`nsclass_reconcile::namespace::Wanted`]. They are sent only for what was not read yet: earlier revisions,
 //! kinds, sources, and the annotations of a namespace if a template uses them.
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
+use nsclass_reconcile::{
+    catalog::ParsedClass,
+    namespace::{History, Lookups},
+};
+use nsclass_runtime::{Scopes, ServedKinds};
 use nsclass_shared::{
     api::Revision,
-    catalog::ParsedClass,
     class::{CompiledClass, CompiledItem, copy::Sources},
     config::Settings,
-    reconcile::namespace::{History, Lookups},
-    runtime::{Scopes, ServedKinds},
 };
 
 use super::{Classes, definition_is_going, gvks};

@@ -6,7 +6,8 @@ use std::{
     time::Duration,
 };
 
-use nsclass_shared::{api::InventoryEntry, identity::GroupKind, reconcile::namespace::Coverage};
+use nsclass_reconcile::namespace::Coverage;
+use nsclass_shared::{api::InventoryEntry, identity::GroupKind};
 use tokio::time::Instant;
 
 /// How long the API server of a kind may be unavailable before its objects count as unreachable.

@@ -6,13 +6,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use nsclass_shared::{
-    api::InventoryEntry,
-    class::rank::Rank,
-    identity::ObjectIdentity,
-    reason::Reason,
-    reconcile::namespace::{Report, Suspect},
-};
+use nsclass_reconcile::namespace::{Report, Suspect};
+use nsclass_shared::{api::InventoryEntry, class::rank::Rank, identity::ObjectIdentity, reason::Reason};
 use tokio::time::Instant;
 
 use super::{PossibleDrift, Wake, conflict::Conflict, object_state::ObjectState};

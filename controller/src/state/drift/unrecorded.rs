@@ -5,7 +5,8 @@ use std::{
     sync::Mutex,
 };
 
-use nsclass_shared::{api::InventoryEntry, identity::ObjectIdentity, mutex::lock, reconcile::namespace::ObjectRef};
+use nsclass_reconcile::object::ObjectRef;
+use nsclass_shared::{api::InventoryEntry, identity::ObjectIdentity, mutex::lock};
 
 /// These objects by namespace. A reconcile reads each before it reports it, so an outdated one costs only a request.
 #[derive(Debug, Default)]

@@ -1,8 +1,8 @@
-use nsclass_shared::{
-    config::Config,
-    reason::Reason,
-    reconcile::namespace::{Failure, Repair, Requeue},
+use nsclass_reconcile::{
+    namespace::{Repair, Requeue},
+    object::Failure,
 };
+use nsclass_shared::{config::Config, reason::Reason};
 
 use super::*;
 

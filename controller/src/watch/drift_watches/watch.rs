@@ -11,13 +11,13 @@ use kube::{
     core::{ApiResource, Status},
     runtime::watcher::{self, Event},
 };
+use nsclass_reconcile::{live::object::Ownership, namespace::is_doubtful, object::ObjectRef};
+use nsclass_runtime::{FailureLog, WATCH_SECONDS, watch_cluster};
 use nsclass_shared::{
     api::NamespaceClassBinding,
     backoff::Backoff,
     identity::{GroupKind, Gvk, ObjectIdentity},
     names,
-    reconcile::namespace::{ObjectRef, Ownership, is_doubtful},
-    runtime::{FailureLog, WATCH_SECONDS, watch_cluster},
     scope::Verdict,
 };
 use tokio_util::sync::CancellationToken;

@@ -3,11 +3,14 @@
 use std::collections::{HashMap, HashSet};
 
 use kube::{ResourceExt, api::DynamicObject, runtime::watcher::Event};
+use nsclass_reconcile::{
+    catalog::{has_finalizer, is_starting},
+    rollout::RolloutState,
+};
 use nsclass_shared::{
     api::{ClassStatus, RolloutProgress},
-    catalog::{has_finalizer, is_starting, is_suspended},
     names,
-    rollout::RolloutState,
+    suspension::is_suspended,
 };
 
 use super::{enqueue_bound, enqueue_labelled, enqueue_namespaces};

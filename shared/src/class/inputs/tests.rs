@@ -3,7 +3,6 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use crate::{
-    catalog::ParsedClass,
     class::{
         CompiledClass, ReadClass, compose,
         finding::sentences,
@@ -230,14 +229,4 @@ fn c122_a_changed_default_needs_the_rights_of_all_that_depends_on_it() {
     let (of_keys, of_items): (Vec<_>, Vec<_>) = rights.iter().partition(|right| right.field == "namespaceMetadata");
     assert_eq!((of_keys.len(), of_items.len()), (1, 4));
     assert!(of_items.iter().all(|right| right.items.iter().map(|item| item.index).eq([0, 1])));
-}
-
-#[test]
-fn c28_the_quotes_of_a_number_make_no_revision() {
-    let revision = |number: Value| {
-        ParsedClass::of("a", 1, &json!({ "values": { "n": number }, "inputs": { "x": { "default": number } } }))
-            .revision
-    };
-    assert_eq!(revision(json!(8)), revision(json!("8")));
-    assert_ne!(revision(json!(8)), revision(json!(9)));
 }

@@ -14,17 +14,17 @@ use crate::{
         list::List,
         path::{FieldPath, Step},
         rank::Rank,
-        rights::RBAC_GROUP,
         trust,
         variables::Variables,
     },
+    identity::RBAC_GROUP,
     names::HOME_LABEL,
     text::excerpt,
     validity::is_label_value,
 };
 
 /// Whether an object of this kind follows its guarded keys also while its item fails, or its class cannot be applied.
-pub(crate) fn gives_access(group: &str, kind: &str) -> bool {
+pub fn gives_access(group: &str, kind: &str) -> bool {
     group == RBAC_GROUP || (Rank::of(group, kind) == Rank::Restriction && kind.ends_with("NetworkPolicy"))
 }
 

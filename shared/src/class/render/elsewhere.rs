@@ -20,15 +20,16 @@ const ANY_INDEX: &str = "[]";
 
 /// The repeated lists of one object, whether its item can be applied or not.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Lists {
+pub struct Lists {
     /// The elements that the recorded keys gave, and today's do not.
-    pub(crate) lost: Vec<LostElement>,
+    pub lost: Vec<LostElement>,
     /// The manifest with today's lists, also empty ones. Its other templates are not filled in.
-    pub(crate) wanted: Value,
+    pub wanted: Value,
 }
 
 impl CompiledClass<'_> {
-    pub(crate) fn lists_elsewhere(
+    /// The lists of each object that the class puts into another namespace.
+    pub fn lists_elsewhere(
         &self,
         today: &Variables<'_>,
         recorded: &Variables<'_>,
@@ -81,7 +82,7 @@ impl Lists {
 
 impl LostElement {
     /// Whether the live object has it in a list where the wanted one does not.
-    pub(crate) fn remains(&self, live: &Value, wanted: &Value) -> bool {
+    pub fn remains(&self, live: &Value, wanted: &Value) -> bool {
         self.remains_below(&self.list, live, wanted)
     }
 

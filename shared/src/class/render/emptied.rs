@@ -9,10 +9,12 @@
 use serde_json::{Value, json};
 
 use super::access::is_built_in_network_policy;
-use crate::class::{
-    CompiledItem,
-    path::{FieldPath, Step},
-    rights::RBAC_GROUP,
+use crate::{
+    class::{
+        CompiledItem,
+        path::{FieldPath, Step},
+    },
+    identity::RBAC_GROUP,
 };
 
 const DIRECTIONS: [(&str, &str); 2] = [("ingress", "from"), ("egress", "to")];

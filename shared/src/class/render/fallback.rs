@@ -26,13 +26,12 @@ use crate::{
         condition::Holds,
         finding::most_of,
         rank::Rank,
-        rights::RBAC_GROUP,
         roles::is_role_binding,
         template::{Input, Operand, Variable},
         trust,
         variables::Variables,
     },
-    identity::{GroupKind, Gvk},
+    identity::{GroupKind, Gvk, RBAC_GROUP},
 };
 
 /// Variables by name, as a binding records them.
@@ -40,18 +39,25 @@ type Values = BTreeMap<String, String>;
 
 /// What happens to an object that gives access, while the keys of its namespace do not fit its item.
 #[derive(Clone, Debug)]
-pub(crate) enum Fallback<Object> {
-    /// It is updated to [`Withheld::last`]. With `has_old_keys`, that is built on a guarded value which the namespace
-    /// no longer has.
-    Updated { has_old_keys: bool },
-    /// A role binding keeps its role and the subjects that `named` has, and gains none. `named` is never applied.
-    SubjectsOnly { named: Object, keeps_all: bool },
+pub enum Fallback<Object> {
+    /// It is updated to [`Withheld::last`].
+    Updated {
+        /// Whether that is built on a guarded value which the namespace no longer has.
+        has_old_keys: bool,
+    },
+    /// A role binding keeps its role and the subjects that `named` has, and gains none.
+    SubjectsOnly {
+        /// The role binding with today's subjects. It is never applied.
+        named: Object,
+        /// Whether today's subjects are not all known, so that none is removed.
+        keeps_all: bool,
+    },
     /// It stays as it is.
     Frozen,
 }
 
 /// By kind and name of the object.
-pub(crate) type Fallbacks<Object> = BTreeMap<(GroupKind, String), Fallback<Object>>;
+pub type Fallbacks<Object> = BTreeMap<(GroupKind, String), Fallback<Object>>;
 
 /// The result of the second step, while it is being built.
 #[derive(Default)]

@@ -17,21 +17,19 @@ use super::{
 };
 use crate::{
     class::{
-        CompiledItem, Leaf, Repeat, annotations, bad_name,
-        budget::{self, MAX_OBJECT_BYTES},
+        CompiledItem, Leaf, Repeat, annotations, bad_name, budget,
+        budget::MAX_OBJECT_BYTES,
         finding::{Finding, Reason},
         list,
         path::{FieldPath, Step},
         placement,
         rank::Rank,
         repeat,
-        rights::RBAC_GROUP,
-        schema,
         template::{EvaluateError, Template, Variable},
         too_large, trust,
         variables::Variables,
     },
-    identity::{Gvk, ObjectIdentity},
+    identity::{Gvk, ObjectIdentity, RBAC_GROUP, is_built_in},
     kinds::{Kinds, Scope},
     names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION, WHEN_ANNOTATION},
     text::{excerpt, first_few},
@@ -450,7 +448,7 @@ fn remove_limits_without_amounts(item: &CompiledItem<'_>, manifest: &mut Value) 
 /// Whether `nsclass.io/allow-empty` is no remedy for an empty list of this item, because it is refused or unsafe.
 pub(super) fn needs_fixed_element(item: &CompiledItem<'_>) -> bool {
     let Gvk { group, kind, .. } = item.gvk();
-    schema::is_built_in(group) || Rank::of(group, kind) == Rank::Restriction
+    is_built_in(group) || Rank::of(group, kind) == Rank::Restriction
 }
 
 fn may_be_empty(item: &CompiledItem<'_>, repeat: &Repeat) -> bool {

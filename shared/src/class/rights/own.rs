@@ -3,8 +3,10 @@
 
 use k8s_openapi::api::rbac::v1::PolicyRule;
 
-use super::RBAC_GROUP;
-use crate::names::{GROUP, agreed_state_key, controller_lease, writeback_lease};
+use crate::{
+    identity::RBAC_GROUP,
+    names::{GROUP, agreed_state_key, controller_lease, writeback_lease},
+};
 
 /// The verbs that the controller needs for each kind in a class.
 pub const KIND_VERBS: [&str; 6] = ["get", "list", "watch", "create", "patch", "delete"];

@@ -1,7 +1,10 @@
 //! The roles that a `RoleBinding` in a class can refer to.
 
-use super::{Object, RBAC_GROUP, Right, Verb};
-use crate::{class::CompiledItem, identity::Gvk};
+use super::{Object, Right, Verb};
+use crate::{
+    class::CompiledItem,
+    identity::{Gvk, RBAC_GROUP},
+};
 
 /// The kinds that a binding can refer to.
 const ROLES: [&str; 2] = ["ClusterRole", "Role"];

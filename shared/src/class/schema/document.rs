@@ -123,7 +123,7 @@ impl Document {
     ///
     /// # Errors
     /// When the text is not such a document.
-    pub(crate) fn parse(group: &str, version: &str, text: &[u8]) -> serde_json::Result<Self> {
+    pub fn parse(group: &str, version: &str, text: &[u8]) -> serde_json::Result<Self> {
         #[derive(Deserialize)]
         struct Whole {
             components: Components,

@@ -4,14 +4,14 @@ use std::cmp::Reverse;
 
 use kube::core::Version;
 
-use super::{distance, is_built_in};
+use super::distance;
 use crate::{
     class::{
         CompiledItem,
         finding::{Finding, Reason},
         path::FieldPath,
     },
-    identity::Gvk,
+    identity::{Gvk, is_built_in},
 };
 
 /// An error if the item has a built-in kind in the wrong letter case or in another built-in group. Another version, or

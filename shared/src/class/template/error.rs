@@ -3,7 +3,7 @@
 use thiserror::Error;
 
 use super::{
-    Cast, Declarations, EvaluateError, Input,
+    Cast, EvaluateError, Input, VALUES_PREFIX,
     function::MAX_FUNCTIONS,
     helm,
     variable::{KNOWN, VariableError},
@@ -75,7 +75,7 @@ impl TemplateErrorKind {
                 "close the expression with }}, or write {{ \"{{\" }} for two literal braces".to_owned()
             }
             Self::Variable(VariableError::Unknown { meant: Some(meant), .. }) => format!("write {meant}"),
-            Self::Variable(VariableError::Unknown { name, .. }) if name.contains(Declarations::PREFIX) => {
+            Self::Variable(VariableError::Unknown { name, .. }) if name.contains(VALUES_PREFIX) => {
                 "add it to spec.values, even if it has a default here".to_owned()
             }
             Self::Variable(VariableError::Unknown { name, .. }) if name.contains(Input::PREFIX) => {

@@ -9,7 +9,7 @@ use std::{
     sync::Arc,
 };
 
-use super::{Function, Input, OPEN, Operand, Segment, Template, TemplateError, Variable, VariableError, parse};
+use super::{Function, Input, Operand, VALUES_PREFIX, Variable, VariableError};
 use crate::{
     api::{MAX_DECLARATIONS, MAX_VALUE_LENGTH},
     class::{
@@ -17,14 +17,13 @@ use crate::{
         finding::{Finding, Reason},
         path::FieldPath,
     },
-    json::Json,
     text::{excerpt, nearest},
 };
 
 /// The values and inputs of one class, while it is compiled.
 #[derive(Debug, Default)]
 pub(crate) struct Declarations {
-    by_key: BTreeMap<String, String>,
+    pub(super) by_key: BTreeMap<String, String>,
     pub(crate) inputs: BTreeMap<String, Arc<Input>>,
     /// The bytes that the values have given so far. A long value that is used very often could fill the memory.
     bytes_added: Cell<usize>,
@@ -32,8 +31,6 @@ pub(crate) struct Declarations {
 }
 
 impl Declarations {
-    pub(super) const PREFIX: &str = ".Values.";
-
     pub(crate) fn of_values(by_key: BTreeMap<String, String>) -> Self {
         Self { by_key, ..Self::default() }
     }
@@ -41,32 +38,6 @@ impl Declarations {
     /// The keys of the values that no template has used so far.
     pub(crate) fn unread_values(&self) -> impl Iterator<Item = &String> {
         self.by_key.keys().filter(|key| !self.read_values.borrow().contains(*key))
-    }
-
-    /// Writes the values into each string that has no error.
-    pub(crate) fn fill(&self, part: &mut Json<'_>) {
-        match part {
-            _ if self.by_key.is_empty() => {}
-            Json::Text(text) if text.contains(Self::PREFIX) && text.contains(OPEN) => {
-                if let Ok(filled) = self.filled(text) {
-                    *part = filled;
-                }
-            }
-            Json::Map(map) => map.entries_mut().for_each(|(_, inner)| self.fill(inner)),
-            Json::List(list) => list.iter_mut().for_each(|inner| self.fill(inner)),
-            _ => {}
-        }
-    }
-
-    /// What an author would have written without values. Their braces are quoted, so that they are never read as a
-    /// template.
-    pub(crate) fn filled(&self, source: &str) -> Result<Json<'static>, Vec<TemplateError>> {
-        let (template, cast) = parse::template(source, self)?;
-        let Some(text) = template.constant().filter(|text| !text.contains(OPEN)) else {
-            return Ok(Json::Text(without_needless_quotes(template).to_string().into()));
-        };
-        let typed = cast.and_then(|cast| cast.apply(&text).ok());
-        Ok(typed.map_or(Json::Text(text.into()), |value| Json::copied(&value, 1)))
     }
 
     /// What is wrong with the values, after they were used.
@@ -94,14 +65,14 @@ impl Declarations {
 
     /// The value, input or variable that a word names.
     pub(crate) fn operand(&self, word: &str) -> Result<Operand, VariableError> {
-        if let Some(key) = word.strip_prefix(Self::PREFIX) {
+        if let Some(key) = word.strip_prefix(VALUES_PREFIX) {
             if !self.by_key.contains_key(key) && self.inputs.contains_key(key) {
                 return Err(VariableError::Unknown {
                     name: excerpt(word),
                     meant: Some(format!("{}{key}", Input::PREFIX)),
                 });
             }
-            let text = find(&self.by_key, Self::PREFIX, key)?;
+            let text = find(&self.by_key, VALUES_PREFIX, key)?;
             self.read_values.borrow_mut().insert(key.to_owned());
             Ok(Operand::Text(self.within_byte_limit(|| Some(text.clone()))))
         } else if let Some(name) = word.strip_prefix(Input::PREFIX) {
@@ -129,18 +100,6 @@ fn find<'m, T>(declared: &'m BTreeMap<String, T>, prefix: &str, name: &str) -> R
         let spelled = |name: &str| format!("{prefix}{name}");
         VariableError::Unknown { name: excerpt(&spelled(name)), meant: meant.map(spelled) }
     })
-}
-
-/// Names are compared as templates, so `{{ "north" }}-` must become `north-`.
-fn without_needless_quotes(mut template: Template) -> Template {
-    for segment in &mut template.segments {
-        if let Segment::Quoted(text) = segment
-            && !text.contains('{')
-        {
-            *segment = Segment::Text(std::mem::take(text));
-        }
-    }
-    template
 }
 
 #[cfg(test)]

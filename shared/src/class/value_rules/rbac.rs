@@ -2,7 +2,8 @@
 
 use super::field::{Field, Mistakes};
 use crate::{
-    class::{rights::RBAC_GROUP, roles::SUBJECT_KINDS},
+    class::roles::SUBJECT_KINDS,
+    identity::RBAC_GROUP,
     validity::{is_dns_subdomain, is_path_segment},
 };
 

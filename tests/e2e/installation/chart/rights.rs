@@ -9,10 +9,7 @@ use kube::{
     Api,
     api::{DynamicObject, Patch, PatchParams, PostParams},
 };
-use nsclass_shared::{
-    class::rights::{RBAC_GROUP, own::Grant},
-    config::Config,
-};
+use nsclass_shared::{class::rights::own::Grant, config::Config, identity::RBAC_GROUP};
 use nsclass_testkit::{
     ControlPlane, GENEROUS, Identity, Operator, Program, World,
     audit::Requests,

@@ -8,7 +8,7 @@ use kube::{
     Api, ResourceExt,
     api::{DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams},
 };
-use nsclass_shared::claims::amount;
+use nsclass_reconcile::claims::amount;
 use nsclass_testkit::{Identity, eventually, size};
 use serde_json::{Value, json};
 

@@ -16,7 +16,8 @@ use kube::{
     runtime::watcher::{Config as WatchConfig, Event},
 };
 use nsclass_manifests::live;
-use nsclass_shared::{mutex::lock, runtime::watch_cluster};
+use nsclass_runtime::watch_cluster;
+use nsclass_shared::mutex::lock;
 use nsclass_testkit::{ControlPlane, Options, eventually, git_server::Origin, lacks};
 use nsclass_writeback::{
     author::{Audit, Receiver, serve},
@@ -58,12 +59,12 @@ async fn receiver(
     shutdown: &CancellationToken,
 ) -> Result<(SocketAddr, rcgen::Certificate)> {
     // Fails if a provider is installed already, which is fine.
-    let _ = nsclass_shared::runtime::tls_provider().install_default();
+    let _ = nsclass_runtime::tls_provider().install_default();
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let address = listener.local_addr()?;
     let CertifiedKey { cert, signing_key } = generate_simple_self_signed(vec!["127.0.0.1".to_owned()])?;
     let key = PrivateKeyDer::Pkcs8(signing_key.serialize_der().into());
-    let tls = ServerConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+    let tls = ServerConfig::builder_with_provider(nsclass_runtime::tls_provider().into())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(vec![cert.der().clone()], key)?;
@@ -288,7 +289,7 @@ async fn f52_idle_connections_do_not_block_audit_events() -> Result<()> {
     let (address, cert) = receiver(&audit, "right", &shutdown).await?;
     let mut roots = RootCertStore::empty();
     roots.add(cert.der().clone())?;
-    let client = ClientConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+    let client = ClientConfig::builder_with_provider(nsclass_runtime::tls_provider().into())
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)
         .with_no_client_auth();

@@ -2,12 +2,16 @@
 
 use std::sync::Arc;
 
+use nsclass_reconcile::{
+    live::content::content,
+    object::Refusal,
+    request::{Inspected, Outcome, Precondition, Step},
+};
 use nsclass_shared::{
     api::{Host, NamespaceClassBinding},
     identity::ObjectIdentity,
     names::{DOMAIN, FINALIZER, KEYS_ANNOTATION, PROTECTED_LABEL},
     reason::Reason,
-    reconcile::namespace::{Inspected, Outcome, Precondition, Refusal, Step, content::content},
 };
 use serde_json::{Value, json};
 

@@ -1,18 +1,19 @@
-//! Property tests of `nsclass_shared::reconcile::namespace` with random histories. A small model of a cluster executes the steps, loses
+//! Property tests of `nsclass_reconcile::namespace` with random histories. A small model of a cluster executes the steps, loses
 //! responses, and interrupts passes. The suites in `tests/` use a real server.
 
 use std::collections::BTreeSet;
 
-use crate::one_namespace::{Event, GRANTS, RESTRICTION, World};
-use nsclass_shared::{
-    api::OnDelete,
-    reconcile::namespace::{Outcome, Requeue, Step},
-    scope::Verdict,
+use nsclass_reconcile::{
+    namespace::Requeue,
+    request::{Outcome, Step},
 };
+use nsclass_shared::{api::OnDelete, scope::Verdict};
 use proptest::{
     collection::{btree_set, vec},
     prelude::*,
 };
+
+use crate::one_namespace::{Event, GRANTS, RESTRICTION, World};
 
 /// A grant with a finalizer is emptied once, and not again by each pass that checks whether it is gone.
 #[test]

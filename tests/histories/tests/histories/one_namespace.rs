@@ -7,17 +7,22 @@ use nsclass_histories::{
     at_once,
     server::{Object, Server},
 };
+use nsclass_reconcile::{
+    catalog::ClassFacts,
+    live::{marks, object::Held},
+    namespace::{
+        ClassState, Cluster, Confirmation, Coverage, Intent, NamespaceFacts, NamespaceState, Observed, Progress,
+        Rendering, Requeue, Situation, Suspect, Waiting, intent, reconcile,
+    },
+    object::{Desired, Refusal},
+    request::{Outcome, Step},
+};
 use nsclass_shared::{
     api::{BindingStatus, Drift, Host, NamespaceClassBinding, OnDelete, OptOutDelay},
-    catalog::ClassFacts,
     class::{ItemSettings, rank::Rank},
     config::NamespaceFinalizer,
     identity::ObjectIdentity,
     reason::Reason,
-    reconcile::namespace::{
-        ClassState, Cluster, Confirmation, Coverage, Desired, Held, Intent, NamespaceFacts, NamespaceState, Observed,
-        Outcome, Progress, Refusal, Rendering, Requeue, Situation, Step, Suspect, Waiting, intent, marks, reconcile,
-    },
     scope::Verdict,
 };
 use proptest::prelude::*;

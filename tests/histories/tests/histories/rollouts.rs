@@ -15,10 +15,8 @@ use nsclass_histories::{
     play_random,
 };
 use nsclass_needs::size;
-use nsclass_shared::{
-    api::{ClassStatus, Host, Promotion, get_condition},
-    reconcile::namespace::Requeue,
-};
+use nsclass_reconcile::namespace::Requeue;
+use nsclass_shared::api::{ClassStatus, Host, Promotion, get_condition};
 use proptest::{prelude::*, sample::select};
 use serde_json::{Value, json};
 

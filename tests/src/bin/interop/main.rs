@@ -37,7 +37,7 @@ struct Args {
 async fn main() -> Result<()> {
     let args = Args::parse();
     // Fails if a provider is installed already, which is fine.
-    let _ = nsclass_shared::runtime::tls_provider().install_default();
+    let _ = nsclass_runtime::tls_provider().install_default();
     network::play((args.seed..).take(args.seeds)).await?;
     if args.network_only {
         return Ok(());

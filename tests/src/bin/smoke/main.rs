@@ -22,7 +22,7 @@ use args::Args;
 #[tokio::main]
 async fn main() -> ExitCode {
     // Fails if a provider is installed already, which is fine.
-    let _ = nsclass_shared::runtime::tls_provider().install_default();
+    let _ = nsclass_runtime::tls_provider().install_default();
     let args = Args::parse();
     let played = match &args.inside {
         None => outside::run(&args).await,

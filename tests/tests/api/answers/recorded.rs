@@ -4,7 +4,8 @@ use std::{collections::BTreeSet, fs};
 
 use anyhow::{Context, Result, bail, ensure};
 use kube::core::Status;
-use nsclass_shared::{api_error::ApiError, reason::Reason, reconcile::namespace::Refusal};
+use nsclass_reconcile::{object::Refusal, request::api_error::ApiError};
+use nsclass_shared::reason::Reason;
 
 use crate::api::answers::row::{Row, RowAsked};
 

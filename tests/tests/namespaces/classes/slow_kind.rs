@@ -11,7 +11,8 @@ use kube::{
     Api, ResourceExt,
     api::{ListParams, Patch, PatchParams},
 };
-use nsclass_shared::{api::get_condition, reason::Reason, reconcile::class::status::NamespaceSummary};
+use nsclass_reconcile::class::status::NamespaceSummary;
+use nsclass_shared::{api::get_condition, reason::Reason};
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, until_rule_denies};
 use serde_json::json;
 

@@ -19,10 +19,10 @@ use kube::{
     Api, ResourceExt,
     api::{DynamicObject, ListParams, Patch, PatchParams},
 };
+use nsclass_reconcile::live::fields::merge_patch;
 use nsclass_shared::{
     api::{Drift, NamespaceClassBinding},
     names::{FIELD_MANAGER, MANAGED_LABEL},
-    reconcile::namespace::fields::merge_patch,
 };
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, PATIENT_LEADER, World, eventually};
 use serde_json::{Value, json};

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use kube::api::{ApiResource, GroupVersionKind};
-use nsclass_shared::{api::Drift, reconcile::namespace::content::content};
+use nsclass_reconcile::live::content::content;
+use nsclass_shared::api::Drift;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

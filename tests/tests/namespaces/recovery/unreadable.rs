@@ -8,7 +8,8 @@ use kube::{
     api::{Patch, PatchParams},
     client::ClientBuilder,
 };
-use nsclass_shared::{api::get_condition, names::controller_lease, runtime::TrimAnswers};
+use nsclass_runtime::TrimAnswers;
+use nsclass_shared::{api::get_condition, names::controller_lease};
 use nsclass_testkit::{
     ControlPlane, Identity, Operator, OperatorOptions, World, eventually, nsclass,
     webhook::{ServingFiles, Webhook},

@@ -10,7 +10,7 @@ use nsclass_manifests::{
     source::MapSource,
     verdict::Finding,
 };
-use nsclass_shared::reconcile::namespace::short_hash;
+use nsclass_shared::text::short_hash;
 use serde_json::json;
 
 use super::{Tip, Worker};

@@ -6,7 +6,7 @@ use std::{
 };
 
 use nsclass_manifests::{identity::LiveId, kinds::KindTable, limits::Limits, overlay::Kustomize};
-use nsclass_shared::runtime::ScopedClient;
+use nsclass_runtime::ScopedClient;
 use tokio::sync::watch;
 
 use crate::{

@@ -8,11 +8,8 @@ use kube::{
     core::{PartialObjectMeta, Resource},
 };
 use nsclass_manifests::{folder::Folder, identity::LiveId};
-use nsclass_shared::{
-    names::CLASS_LABEL,
-    reconcile::namespace::Exceptions,
-    runtime::{KeepManagedFields, Scoped, ScopedClient},
-};
+use nsclass_runtime::{KeepManagedFields, Scoped, ScopedClient};
+use nsclass_shared::{class::exception::Exceptions, names::CLASS_LABEL};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 

@@ -4,8 +4,9 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_shared::{
     api::Conflicts,
-    names::{self, EXCEPT_ANNOTATION, FIELD_MANAGER, MANAGED_LABEL, OBJECT_ANNOTATION},
-    reconcile::namespace::Exceptions,
+    class::exception::Exceptions,
+    names,
+    names::{EXCEPT_ANNOTATION, FIELD_MANAGER, MANAGED_LABEL, OBJECT_ANNOTATION},
 };
 use serde_json::{Value, json};
 

@@ -18,7 +18,7 @@ use nsclass_manifests::{
     scan::scan,
     source::MapSource,
 };
-use nsclass_shared::{names::PRUNE_ANNOTATION, reconcile::namespace::Exceptions, scope::Selector};
+use nsclass_shared::{class::exception::Exceptions, names::PRUNE_ANNOTATION, scope::Selector};
 use serde_json::{Value, json};
 
 use crate::{

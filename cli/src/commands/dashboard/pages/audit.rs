@@ -22,7 +22,7 @@ pub(in super::super) fn audit(view: &View<'_>, table: &Result<Table>) -> Page {
             Ok(table) => (rows(view, table)),
             Err(error) => (callout("failing", &html! {
                 strong { "The namespaces cannot be read." }
-                p { (nsclass_shared::runtime::sentence(error.as_ref())) }
+                p { (nsclass_runtime::sentence(error.as_ref())) }
             })),
         }
         h2 { "In a terminal" }

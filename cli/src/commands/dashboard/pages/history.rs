@@ -6,7 +6,7 @@ use anyhow::Result;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt;
 use maud::{Markup, html};
-use nsclass_shared::runtime::sentence;
+use nsclass_runtime::sentence;
 use serde_json::Value;
 use similar::TextDiff;
 

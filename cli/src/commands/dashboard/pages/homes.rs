@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use kube::ResourceExt;
 use maud::{Markup, html};
-use nsclass_shared::{names::HOME_LABEL, runtime::sentence, scope::WatchedNamespace};
+use nsclass_runtime::sentence;
+use nsclass_shared::{names::HOME_LABEL, scope::WatchedNamespace};
 
 use super::{
     Page, View,

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Event;
 use maud::{Markup, html};
-use nsclass_shared::{class::inputs::InputValue, reconcile::namespace::Failure};
+use nsclass_reconcile::object::Failure;
+use nsclass_shared::class::inputs::InputValue;
 
 use super::{
     super::{
@@ -28,7 +29,7 @@ pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Res
         Err(error) if is_missing(error) => return None,
         Err(error) => callout(
             "failing",
-            &html! { strong { "The namespace cannot be read." } p { (nsclass_shared::runtime::sentence(error.as_ref())) } },
+            &html! { strong { "The namespace cannot be read." } p { (nsclass_runtime::sentence(error.as_ref())) } },
         ),
         Ok(explanation) => details(view, explanation, watched),
     };
@@ -255,10 +256,10 @@ fn event(view: &View<'_>, event: &Event) -> Markup {
 
 #[cfg(test)]
 mod tests {
+    use nsclass_reconcile::namespace::failure_message;
     use nsclass_shared::{
         identity::{GroupKind, ObjectIdentity},
         reason::Reason,
-        reconcile::namespace::failure_message,
     };
 
     use super::*;

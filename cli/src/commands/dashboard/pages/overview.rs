@@ -1,6 +1,8 @@
 //! The whole cluster: what needs attention first, and all classes.
 
 use maud::{Markup, html};
+use nsclass_reconcile::claims::home_of;
+use nsclass_shared::{reason::Reason, text::first_few};
 
 use super::{
     super::{
@@ -10,7 +12,6 @@ use super::{
     Page, View,
     parts::{bar, callout, command, count, icon, number, row_with, sentence, without_remedy},
 };
-use nsclass_shared::{claims::home_of, reason::Reason, text::first_few};
 
 /// How many notices are shown. The pages of the classes have the others.
 const MAX_ROWS: usize = 8;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use nsclass_manifests::edit::new_file;
 use nsclass_shared::{
-    class::rights::RBAC_GROUP,
+    identity::RBAC_GROUP,
     names::{FROM_ANNOTATION, NAMESPACE_NAME_LABEL, ON_DELETE_ANNOTATION, WHEN_ANNOTATION},
     scope::Selector,
 };

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope};
+use nsclass_runtime::sentence;
 use nsclass_shared::{
     class::{
         rank::Rank,
         template::{OPEN, Variable},
     },
     names::{FOR_EACH_ANNOTATION, FROM_ANNOTATION},
-    runtime::sentence,
     scope::Selector,
     validity::is_dns_label,
 };

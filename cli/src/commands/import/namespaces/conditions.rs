@@ -5,8 +5,8 @@
 
 use nsclass_shared::{
     api::InputType,
-    class::{rank::Rank, rights::RBAC_GROUP},
-    identity::ObjectIdentity,
+    class::rank::Rank,
+    identity::{ObjectIdentity, RBAC_GROUP},
 };
 
 use super::{

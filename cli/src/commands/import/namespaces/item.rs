@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
+use nsclass_reconcile::live::content::content;
 use nsclass_shared::{
     api::InputType,
     class::path::{FieldPath, Step},
     identity::GroupKind,
     names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX},
-    reconcile::namespace::content::content,
 };
 use serde_json::{Value, json};
 

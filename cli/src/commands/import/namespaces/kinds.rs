@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
-use nsclass_shared::{identity::GroupKind, names::NAMESPACE_NAME_LABEL, reconcile::namespace::content::content};
+use nsclass_reconcile::live::content::content;
+use nsclass_shared::{identity::GroupKind, names::NAMESPACE_NAME_LABEL};
 use serde::Serialize;
 
 use super::{

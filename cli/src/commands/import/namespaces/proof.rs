@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
 use kube::ResourceExt;
+use nsclass_reconcile::namespace::ClassState;
 use nsclass_shared::{
     api::InputType,
     class::copy::Sources,
@@ -13,7 +14,6 @@ use nsclass_shared::{
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names::{CLASS_LABEL, EXCEPT_ANNOTATION},
-    reconcile::namespace::ClassState,
 };
 use serde_json::{Value, json};
 

@@ -7,8 +7,10 @@ use kube::{
     discovery::{ApiGroup, Discovery, Scope},
 };
 use nsclass_manifests::kinds::{KindTable, Kinds};
+use nsclass_runtime::KeepManagedFields;
 use nsclass_shared::{
-    api::NamespaceClass, class::rights::RBAC_GROUP, identity::ObjectIdentity, runtime::KeepManagedFields,
+    api::NamespaceClass,
+    identity::{ObjectIdentity, RBAC_GROUP},
     scope::WatchedNamespace,
 };
 use serde_json::{Value, json};

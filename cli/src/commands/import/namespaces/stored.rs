@@ -1,7 +1,8 @@
 //! Objects as the API server stores them, so that a file and a live object can be compared.
 
 use nsclass_manifests::live::{clean, for_document, nanos};
-use nsclass_shared::{class::rights::RBAC_GROUP, reconcile::namespace::content::content};
+use nsclass_reconcile::live::content::content;
+use nsclass_shared::identity::RBAC_GROUP;
 use serde_json::{Value, json};
 
 use super::read::USUAL;

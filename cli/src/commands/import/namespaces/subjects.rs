@@ -9,7 +9,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use nsclass_shared::{class::rights::RBAC_GROUP, identity::GroupKind, names::FOR_EACH_ANNOTATION};
+use nsclass_shared::{
+    identity::{GroupKind, RBAC_GROUP},
+    names::FOR_EACH_ANNOTATION,
+};
 use serde_json::{Value, json};
 
 use super::{

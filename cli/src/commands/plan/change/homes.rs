@@ -3,12 +3,8 @@
 use std::collections::{BTreeMap, HashMap};
 
 use kube::ResourceExt;
-use nsclass_shared::{
-    catalog::is_suspended,
-    claims::{Home, Usage, is_home},
-    names::HOME_LABEL,
-    scope::WatchedNamespace,
-};
+use nsclass_reconcile::claims::{Home, Usage, is_home};
+use nsclass_shared::{names::HOME_LABEL, scope::WatchedNamespace, suspension::is_suspended};
 
 use crate::preview::classes::Classes;
 

@@ -4,7 +4,8 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding};
+use nsclass_reconcile::live::role_binding::is_role_binding;
+use nsclass_shared::identity::ObjectIdentity;
 use serde_json::{Value, json};
 
 use crate::{guardrails::Objects, preview::simulation::Change};

@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
+use nsclass_reconcile::catalog::{Catalog, ParsedClass};
 use nsclass_shared::{
-    catalog::{Catalog, ParsedClass},
     class::CompiledClass,
     scope::WatchedNamespace,
     text::{few, first_few},

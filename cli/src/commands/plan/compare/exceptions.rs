@@ -7,10 +7,8 @@ use std::{
 };
 
 use kube::ResourceExt;
-use nsclass_shared::{
-    identity::ObjectIdentity, names::RENDERED_ANNOTATION, reconcile::namespace::is_role_binding,
-    scope::WatchedNamespace, text::first_few,
-};
+use nsclass_reconcile::live::role_binding::is_role_binding;
+use nsclass_shared::{identity::ObjectIdentity, names::RENDERED_ANNOTATION, scope::WatchedNamespace, text::first_few};
 use serde_json::Value;
 
 use crate::{

@@ -2,11 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use nsclass_shared::{
-    reconcile::namespace::pace::{AT_ONCE, WINDOW, rate},
-    scope::WatchedNamespace,
-    text::first_few,
-};
+use nsclass_reconcile::namespace::pace::{AT_ONCE, WINDOW, rate};
+use nsclass_shared::{scope::WatchedNamespace, text::first_few};
 
 use crate::commands::plan::{
     change::state::Write,

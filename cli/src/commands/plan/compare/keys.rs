@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::NamespaceClassBinding,
-    class::{ReadClass, rights::RBAC_GROUP, template::Variable},
+    class::{ReadClass, template::Variable},
+    identity::RBAC_GROUP,
     scope::WatchedNamespace,
 };
 

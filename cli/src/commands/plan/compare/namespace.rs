@@ -13,12 +13,16 @@ use std::{
 };
 
 use kube::ResourceExt;
+use nsclass_reconcile::{
+    inventory::fate::Decision,
+    live::role_binding::is_role_binding,
+    namespace::{ClassState, Version},
+};
 use nsclass_shared::{
     api::{Host, Immutable, NamespaceClassBinding, Revision, conditions, get_condition},
     class::{CompiledItem, rank::Rank},
     identity::ObjectIdentity,
     names::{FROM_ANNOTATION, RENDERED_ANNOTATION},
-    reconcile::namespace::{ClassState, Decision, Version, is_role_binding},
     scope::WatchedNamespace,
 };
 use serde_json::{Value, json};

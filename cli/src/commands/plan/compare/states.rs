@@ -12,10 +12,10 @@ use std::{
 };
 
 use kube::ResourceExt;
+use nsclass_reconcile::{live::role_binding::is_role_binding, namespace::suspension};
 use nsclass_shared::{
     api::{Adoption, Drift, InventoryEntry, NamespaceClassBinding},
     identity::ObjectIdentity,
-    reconcile::namespace::{is_role_binding, suspension},
     scope::WatchedNamespace,
 };
 

@@ -7,11 +7,13 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kube::ResourceExt;
+use nsclass_reconcile::{
+    catalog::{Catalog, spec_of_revision},
+    class::status::NamespaceSummary,
+    rollout::RolloutState,
+};
 use nsclass_shared::{
     api::{ClassStatus, Revision, Rollout},
-    catalog::{Catalog, spec_of_revision},
-    reconcile::class::status::NamespaceSummary,
-    rollout::RolloutState,
     scope::Selector,
     text::counted,
 };

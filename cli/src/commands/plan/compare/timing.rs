@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::{ResourceExt, api::DynamicObject};
+use nsclass_reconcile::{catalog::Catalog, claims::Life, namespace::suspension};
 use nsclass_shared::{
     api::ClassStatus,
-    catalog::{Catalog, is_suspended},
-    claims::Life,
     names::{HOME_LABEL, SUSPEND_ANNOTATION},
-    reconcile::namespace::suspension,
     scope::WatchedNamespace,
+    suspension::is_suspended,
 };
 
 use super::compare;

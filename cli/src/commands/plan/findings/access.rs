@@ -2,7 +2,8 @@
 
 use std::{cell::LazyCell, collections::BTreeMap, sync::Arc};
 
-use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding};
+use nsclass_reconcile::live::role_binding::is_role_binding;
+use nsclass_shared::identity::ObjectIdentity;
 use serde::Serialize;
 use serde_json::Value;
 

@@ -4,10 +4,10 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use kube::ResourceExt;
+use nsclass_reconcile::namespace::Version;
 use nsclass_shared::{
     api::{InventoryEntry, NamespaceClassBinding},
     identity::ObjectIdentity,
-    reconcile::namespace::Version,
     scope::WatchedNamespace,
 };
 use serde_json::Value;

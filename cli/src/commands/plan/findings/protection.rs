@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
-use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding, scope::WatchedNamespace};
+use nsclass_reconcile::live::role_binding::is_role_binding;
+use nsclass_shared::{identity::ObjectIdentity, scope::WatchedNamespace};
 use serde::Serialize;
 
 use super::{

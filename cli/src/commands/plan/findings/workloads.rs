@@ -16,7 +16,8 @@ mod read;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::{Client, ResourceExt};
-use nsclass_shared::{reconcile::namespace::pace::AT_ONCE, scope::WatchedNamespace, text::first_few};
+use nsclass_reconcile::namespace::pace::AT_ONCE;
+use nsclass_shared::{scope::WatchedNamespace, text::first_few};
 
 use super::{
     assumption::Assumption,

@@ -6,8 +6,10 @@ use kube::{
     Api, Client, ResourceExt,
     api::{ApiResource, DynamicObject, GroupVersionKind, ObjectList},
 };
+use nsclass_reconcile::live::role_binding::is_role_binding;
+use nsclass_runtime::sentence;
 use nsclass_shared::{
-    class::rights::RBAC_GROUP, identity::ObjectIdentity, reconcile::namespace::is_role_binding, runtime::sentence,
+    identity::{ObjectIdentity, RBAC_GROUP},
     text::first_few,
 };
 use serde_json::json;

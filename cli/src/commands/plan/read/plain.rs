@@ -6,7 +6,8 @@ use std::{
 };
 
 use kube::ResourceExt;
-use nsclass_shared::{identity::ObjectIdentity, reconcile::namespace::is_role_binding, text::first_few};
+use nsclass_reconcile::live::role_binding::is_role_binding;
+use nsclass_shared::{identity::ObjectIdentity, text::first_few};
 use serde_json::Value;
 
 use super::sides::Sides;

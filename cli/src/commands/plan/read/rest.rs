@@ -8,11 +8,10 @@ use kube::{
     api::DynamicObject,
     core::{ObjectMeta, PartialObjectMetaExt},
 };
+use nsclass_reconcile::{catalog::Catalog, live::host::with_fields};
 use nsclass_shared::{
     api::{Host, NamespaceClassBinding},
-    catalog::Catalog,
     names::SUSPEND_ANNOTATION,
-    reconcile::namespace::with_fields,
     scope::WatchedNamespace,
 };
 use serde_json::{Value, json};

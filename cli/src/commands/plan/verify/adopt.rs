@@ -9,11 +9,12 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
 use kube::ResourceExt;
-use nsclass_shared::{
-    api::Drift,
-    reconcile::namespace::{ClassState, Desired, ObjectRef, Observed, Outcome},
-    scope::WatchedNamespace,
+use nsclass_reconcile::{
+    namespace::{ClassState, Observed},
+    object::{Desired, ObjectRef},
+    request::Outcome,
 };
+use nsclass_shared::{api::Drift, scope::WatchedNamespace};
 use serde_json::json;
 
 use super::{dry_runs::Server, takeover::preview_adoption};

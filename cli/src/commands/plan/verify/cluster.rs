@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use kube::{Client, ResourceExt};
-use nsclass_shared::{catalog::Catalog, identity::ObjectIdentity, runtime::sentence};
+use nsclass_reconcile::catalog::Catalog;
+use nsclass_runtime::sentence;
+use nsclass_shared::identity::ObjectIdentity;
 
 use super::{
     counts,

@@ -13,18 +13,20 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
     core::ApiResource,
 };
+use nsclass_reconcile::{
+    live::{object::LiveObject, role_binding::is_role_binding},
+    namespace::is_read_whole,
+    object::{Desired, Failure, ObjectRef, Refusal},
+    request::{Cause, Outcome, Precondition, Step, api_error::Action},
+    write::Write,
+};
+use nsclass_runtime::{ServedKinds, try_to_create};
 use nsclass_shared::{
     api::Host,
-    api_error::Action,
     class::schema::Schemas,
     identity::ObjectIdentity,
     names::{MANAGED_LABEL, SOURCE_VERSION_ANNOTATION},
     reason::Reason,
-    reconcile::namespace::{
-        Cause, Desired, Failure, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, Write, is_read_whole,
-        is_role_binding,
-    },
-    runtime::{ServedKinds, try_to_create},
     scope::WatchedNamespace,
     text::{counted, first_few},
 };

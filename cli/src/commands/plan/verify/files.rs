@@ -1,10 +1,10 @@
 //! Checks the result of a comparison as far as files allow (class.md C134).
 
 use futures::FutureExt;
+use nsclass_reconcile::live::role_binding::is_role_binding;
 use nsclass_shared::{
     class::ReadClass,
     identity::{Gvk, ObjectIdentity},
-    reconcile::namespace::is_role_binding,
 };
 
 use super::{counts, new_rights, unknown};

@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::Client;
+use nsclass_reconcile::object::Refusal;
 use nsclass_shared::{
-    class::rights::{RBAC_GROUP, Verb, grant::Spelled, own::AGGREGATE_LABEL},
+    class::rights::{Verb, grant::Spelled, own::AGGREGATE_LABEL},
     config::Config,
+    identity::RBAC_GROUP,
     names::GROUP,
     reason::Reason,
-    reconcile::namespace::Refusal,
 };
 use serde::Deserialize;
 use serde_json::Value;

@@ -4,12 +4,14 @@ use kube::{
     Api,
     api::{ApiResource, DynamicObject, PatchParams},
 };
-use nsclass_shared::{
-    api_error::Action,
-    reconcile::namespace::{
-        ObjectRef, Write, adoption,
+use nsclass_reconcile::{
+    live::{
+        adoption,
         fields::{changed_by, merge_patch},
     },
+    object::ObjectRef,
+    request::api_error::Action,
+    write::Write,
 };
 use serde_json::{Value, json};
 

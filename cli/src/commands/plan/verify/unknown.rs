@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ValueEnum;
 use kube::{ResourceExt, api::DynamicObject};
+use nsclass_reconcile::{catalog::Catalog, claims::is_home};
 use nsclass_shared::{
     api::{conditions, get_condition},
-    catalog::Catalog,
-    claims::is_home,
     class::{CompiledItem, ReadClass},
     names::{SELECTED_ANNOTATION, WHEN_ANNOTATION},
     scope::{Selector, WatchedNamespace},

@@ -8,14 +8,16 @@ use kube::{
     api::{ApiResource, DynamicObject, PatchParams},
     core::Status,
 };
-use nsclass_shared::{
-    api_error::{Action, ApiError, Asked},
-    identity::ObjectIdentity,
-    reason::Reason,
-    reconcile::namespace::{ObjectRef, Outcome, Refusal, Write},
-    runtime::sentence,
-    text::few,
+use nsclass_reconcile::{
+    object::{ObjectRef, Refusal},
+    request::{
+        Outcome,
+        api_error::{Action, ApiError, Asked},
+    },
+    write::Write,
 };
+use nsclass_runtime::sentence;
+use nsclass_shared::{identity::ObjectIdentity, reason::Reason, text::few};
 use serde_json::{Value, json};
 
 use crate::{
@@ -71,7 +73,7 @@ impl Target<'_> {
         findings: &mut Findings,
     ) -> (Outcome, Option<Box<Status>>) {
         let name = &self.object.identity.name;
-        let action = Action::of(&write);
+        let action = write.action();
         let send = async |(params, patch)| self.api.patch(name, &PatchParams { dry_run: true, ..params }, &patch).await;
         let outcome_of = |error: &kube::Error| outcome(error, action, self.object, &self.resource);
 

@@ -7,10 +7,8 @@ use std::sync::Arc;
 
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject};
-use nsclass_shared::{
-    api::{NamespaceClass, Revision},
-    catalog::Catalog,
-};
+use nsclass_reconcile::catalog::Catalog;
+use nsclass_shared::api::{NamespaceClass, Revision};
 use serde_json::Value;
 
 use super::{

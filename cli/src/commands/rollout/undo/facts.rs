@@ -5,10 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Client, ResourceExt};
-use nsclass_shared::{
-    catalog::{Catalog, spec_of_revision},
-    runtime::sentence,
-};
+use nsclass_reconcile::catalog::{Catalog, spec_of_revision};
+use nsclass_runtime::sentence;
 use serde_json::Value;
 
 use crate::{

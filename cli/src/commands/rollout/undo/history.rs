@@ -24,14 +24,16 @@ use std::{
 use jiff::SignedDuration;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{ResourceExt, api::DynamicObject};
-use nsclass_shared::{
-    api::{ClassStatus, Revision},
+use nsclass_reconcile::{
     catalog::Catalog,
-    names::UNFINISHED_ANNOTATION,
     rollout::{
         latest::BecameLatest,
         undo::{UndoMark, restored_revision, revision_to_restore},
     },
+};
+use nsclass_shared::{
+    api::{ClassStatus, Revision},
+    names::UNFINISHED_ANNOTATION,
 };
 use serde_json::Value;
 

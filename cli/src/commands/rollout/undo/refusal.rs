@@ -6,7 +6,8 @@
 //! - A revision was **taken back** if an undo or a revert has returned to an older revision.
 
 use k8s_openapi::api::apps::v1::ControllerRevision;
-use nsclass_shared::{api::Revision, rollout::promote_command};
+use nsclass_reconcile::rollout::promote_command;
+use nsclass_shared::api::Revision;
 
 use crate::commands::rollout::revision::title;
 

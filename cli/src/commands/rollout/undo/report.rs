@@ -8,10 +8,10 @@ use std::{
 use anyhow::Result;
 use jiff::{SignedDuration, Timestamp};
 use kube::{ResourceExt, api::DynamicObject};
+use nsclass_reconcile::{catalog::Catalog, rollout::promote_command};
 use nsclass_shared::{
     api::{ClassStatus, Revision},
-    catalog::{Catalog, is_suspended},
-    rollout::promote_command,
+    suspension::is_suspended,
     text::counted,
 };
 

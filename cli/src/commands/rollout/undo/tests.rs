@@ -10,7 +10,8 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use kube::ResourceExt;
 use nsclass_histories::{model::NAMESPACES, operator::Operator};
-use nsclass_shared::{api::Revision, catalog::Catalog, reconcile::namespace::Requeue};
+use nsclass_reconcile::{catalog::Catalog, namespace::Requeue};
+use nsclass_shared::api::Revision;
 use serde_json::Value;
 
 use super::{

@@ -5,11 +5,10 @@ use kube::{
     Client, ResourceExt,
     api::{DynamicObject, PostParams},
 };
+use nsclass_reconcile::{catalog::spec_of_revision, rollout::undo::UndoMark};
 use nsclass_shared::{
     api::Revision,
-    catalog::spec_of_revision,
     names::{RESTORED_ANNOTATION, TAKEN_BACK_ANNOTATION, UNDO_ANNOTATION},
-    rollout::undo::UndoMark,
 };
 use serde_json::Value;
 

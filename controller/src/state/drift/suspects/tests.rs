@@ -1,9 +1,10 @@
 use std::time::Duration;
 
-use nsclass_shared::{
-    reason::Reason,
-    reconcile::namespace::{Failure, Repair, Requeue},
+use nsclass_reconcile::{
+    namespace::{Repair, Requeue},
+    object::Failure,
 };
+use nsclass_shared::reason::Reason;
 
 use super::{super::object_state::Metadata, *};
 

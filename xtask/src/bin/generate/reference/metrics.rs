@@ -14,7 +14,7 @@ use crate::{
 
 pub(crate) fn page() -> Result<GeneratedFile> {
     let mut metrics = BTreeSet::new();
-    for dir in ["controller/src", "shared/src", "webhook/src", "writeback/src"] {
+    for dir in ["controller/src", "shared/runtime/src", "webhook/src", "writeback/src"] {
         read(&Path::new(ROOT).join(dir), &mut metrics)?;
     }
     ensure!(metrics.len() > 40, "only {} metrics were found", metrics.len());

@@ -15,9 +15,9 @@ use kube::{
     api::{ListParams, ObjectList, Request},
     discovery::{ApiGroup, Discovery},
 };
+use nsclass_runtime::sentence;
 use nsclass_shared::{
     names::{MANAGED_LABEL, NAMESPACE_NAME_LABEL},
-    runtime::sentence,
     scope::WatchedNamespace,
 };
 use serde::Deserialize;

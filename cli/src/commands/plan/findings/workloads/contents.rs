@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use nsclass_shared::claims::Amounts;
+use nsclass_reconcile::claims::Amounts;
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Map, Value};
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use nsclass_shared::claims::Amounts;
+use nsclass_reconcile::claims::Amounts;
 use serde::{Deserialize, Deserializer, de::IgnoredAny};
 use serde_json::Value;
 

@@ -16,9 +16,9 @@ use kube::{
     api::{Patch, PatchParams, Request},
     core::Status,
 };
+use nsclass_runtime::sentence;
 use nsclass_shared::{
     names::{POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL},
-    runtime::sentence,
     validity::is_dns_subdomain,
 };
 use serde_json::{Value, json};

@@ -13,7 +13,7 @@ use kube::{
     api::{ApiResource, DynamicObject, ObjectList, Request},
     error::DiscoveryError,
 };
-use nsclass_shared::runtime::{KeepManagedFields, sentence};
+use nsclass_runtime::{KeepManagedFields, sentence};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::{

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_histories::{Law, Suite, check_premises, model::NAMESPACES, play_random};
-use nsclass_shared::{api::Revision, catalog::Catalog};
+use nsclass_reconcile::catalog::Catalog;
+use nsclass_shared::api::Revision;
 use proptest::{prelude::*, sample::select};
 use serde_json::Value;
 

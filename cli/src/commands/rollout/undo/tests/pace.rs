@@ -5,7 +5,8 @@ use nsclass_histories::{
     model::{CLASS, Item, NAMESPACES, SUSPEND},
     operator::Operator,
 };
-use nsclass_shared::{api::Host, catalog::Catalog, names::POD_SECURITY_LABEL};
+use nsclass_reconcile::catalog::Catalog;
+use nsclass_shared::{api::Host, names::POD_SECURITY_LABEL};
 use serde_json::{Value, json};
 
 use Item::{Data, Level, Map, Policy, Quota};

@@ -7,9 +7,9 @@ use nsclass_histories::{
     operator::Operator,
     server::Object,
 };
+use nsclass_reconcile::catalog::{Catalog, spec_of_revision};
 use nsclass_shared::{
     api::{ClassStatus, Host, Promotion, Revision},
-    catalog::{Catalog, spec_of_revision},
     identity::{GroupKind, ObjectIdentity},
 };
 use serde_json::{Value, json};

@@ -1,0 +1,149 @@
+//! What today's labels and annotations of a namespace mean for its class and its recorded objects.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use kube::{ResourceExt, core::DynamicObject};
+use nsclass_shared::{
+    api::InventoryEntry,
+    class::{
+        inputs::BadValue,
+        keys::{ClassKeys, KeyCatalog, Slip, lagging_keys},
+        template::Variable,
+        variables::Variables,
+    },
+    identity::{ObjectIdentity, RBAC_GROUP},
+    names::{GUARDED_PREFIX, HOME_LABEL, POD_SECURITY_LABEL},
+    scope::HomeState,
+};
+
+use super::managed::Managed;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Keys {
+    /// Whether a guarded key has another value than the binding has recorded. No grant then waits for its turn, because
+    /// nothing can tell any more whether it was built from that key (class.md C47).
+    pub(crate) has_changed: bool,
+    /// The recorded guarded keys that have kept their values, and that the class does not use.
+    pub(crate) unchanged: BTreeMap<String, String>,
+    /// The keys that do not fit the inputs of the class (class.md C121).
+    pub(crate) bad_values: Vec<BadValue>,
+    /// The keys that look mistyped (class.md C123).
+    pub(crate) slips: Vec<Slip>,
+    /// Whether the namespace has the label that enforces a Pod Security level.
+    pub(crate) has_pod_security: bool,
+    /// The home of a claimed namespace.
+    pub(crate) home: Option<String>,
+    pub(crate) home_state: HomeState,
+    /// The grants that depend on a lagging key, each with that key (class.md C112).
+    pub(crate) of_former_home: BTreeMap<ObjectIdentity, String>,
+}
+
+impl Keys {
+    /// The bad values `of_requested` class take precedence over those of the own revision.
+    pub(crate) fn of(managed: Managed<'_>, of_requested: Vec<BadValue>) -> Self {
+        let Managed { namespace, target, class, .. } = managed;
+        let today = managed.today();
+        let (unchanged, has_changed) = compare(managed, &today);
+
+        let home = namespace.labels().get(HOME_LABEL);
+        let lagging: BTreeSet<&str> = home.into_iter().flat_map(|_| lagging_keys(namespace.annotations())).collect();
+        let bad_values = match class {
+            Some(class) if of_requested.is_empty() => class.bad_values(&today),
+            Some(_) => of_requested,
+            None => Vec::new(),
+        };
+        let with_cause = |bad: BadValue| match home {
+            Some(home) if lagging.contains(&*format!("{GUARDED_PREFIX}{}", bad.name)) => {
+                caused_by_former_home(bad, home)
+            }
+            _ => bad,
+        };
+
+        Self {
+            has_changed,
+            unchanged,
+            bad_values: bad_values.into_iter().map(with_cause).collect(),
+            slips: slips(managed),
+            has_pod_security: target.labels.contains_key(POD_SECURITY_LABEL),
+            home: home.cloned(),
+            home_state: target.home,
+            of_former_home: grants_with_lagging_keys(managed, &lagging, &today),
+        }
+    }
+}
+
+/// Compares the guarded keys that the binding has recorded with those of today. Returns those that are unchanged and
+/// unused, and whether one has changed.
+fn compare(Managed { settings, observed, .. }: Managed<'_>, today: &Variables<'_>) -> (BTreeMap<String, String>, bool) {
+    let mut unchanged = BTreeMap::new();
+    let mut has_changed = false;
+    for (key, value) in observed.status().into_iter().flat_map(|status| &status.values) {
+        let is_current = observed.rendering().is_some_and(|rendering| rendering.values.get(key) == Some(value));
+        if is_current {
+            continue;
+        }
+        let Ok(variable) = Variable::parse(key) else { continue };
+        if variable == Variable::ClassName || !settings.guarded.trusts(&variable) {
+            continue;
+        }
+
+        if today.get(&variable) == Some(value) {
+            unchanged.insert(key.clone(), value.clone());
+        } else {
+            has_changed = true;
+        }
+    }
+    (unchanged, has_changed)
+}
+
+fn caused_by_former_home(mut bad: BadValue, home: &str) -> BadValue {
+    bad.problem = format!("{}, because the former home {home} has deleted or changed it", bad.problem);
+    bad.remedy = format!("give it the value that {home} has, or make {home} a home again");
+    bad
+}
+
+/// An emptied key gives nothing, so it does not count.
+fn grants_with_lagging_keys(
+    managed: Managed<'_>,
+    lagging: &BTreeSet<&str>,
+    today: &Variables<'_>,
+) -> BTreeMap<ObjectIdentity, String> {
+    let Some((class, rendering)) = managed.class.zip(managed.observed.rendering()) else { return BTreeMap::new() };
+    if lagging.is_empty() {
+        return BTreeMap::new();
+    }
+
+    let with_lagging_key = |grant: ObjectIdentity| {
+        let item = class.item_for(&grant, today, &managed.settings.guarded)?;
+        let is_emptied = |key: &str| {
+            item.variables_read().any(|variable| variable.key() == Some(key) && today.get(variable) == Some(""))
+        };
+        let key =
+            item.variables_read().filter_map(Variable::key).find(|key| lagging.contains(key) && !is_emptied(key))?;
+        Some((grant, key.to_owned()))
+    };
+    let recorded = managed.inventory().map(InventoryEntry::identity);
+    let desired = rendering.desired.iter().map(|object| object.identity.clone());
+    recorded.chain(desired).filter(|identity| identity.group == RBAC_GROUP).filter_map(with_lagging_key).collect()
+}
+
+/// Finds the mistyped keys from the caches alone.
+fn slips(Managed { catalog, settings, namespace, observed, .. }: Managed<'_>) -> Vec<Slip> {
+    let Some((class, _)) = &observed.requested else { return Vec::new() };
+    let labels = namespace.labels();
+    let annotations = namespace.annotations();
+    if !labels.keys().chain(annotations.keys()).any(|key| key.starts_with(GUARDED_PREFIX)) {
+        return Vec::new();
+    }
+    let among = |classes: Vec<Arc<DynamicObject>>| {
+        let compiled = classes.iter().filter_map(|class| catalog.parsed(class).compiled.ok());
+        let keys: Vec<_> = compiled.map(|class| ClassKeys::of(&class)).collect();
+        KeyCatalog::from_iter(&keys).slips(class, labels, annotations, &settings.guarded)
+    };
+    // Other classes can only excuse a key, so few namespaces need all of them.
+    let suspects = among(catalog.included_in(class).iter().filter_map(|name| catalog.get(name)).collect());
+    if suspects.is_empty() { suspects } else { among(catalog.all()) }
+}

@@ -1,0 +1,146 @@
+//! The records of exceptions. The binding records an exception before its object is released, because only that record
+//! allows a later pass to take the object back (class.md C77).
+//!
+//! After its entry in the annotation is removed or over, the record is `Ending` until the object is ours again.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use nsclass_shared::{
+    api::{
+        BindingStatus, Exception,
+        ExceptionState::{Active, Ending, Ignored, NoMatch},
+        Host, Revision,
+    },
+    class::exception::{Exceptions, names},
+    identity::ObjectIdentity,
+};
+
+use super::Records;
+use crate::{
+    inventory::{
+        exceptions::{names_object, released},
+        lifecycle::{Lifecycle, Removal},
+    },
+    live::host,
+    namespace::input::{intent::Intent, observed::Waiting, situation::Situation},
+    object::Desired,
+};
+
+/// The most exceptions without effect that a binding records, and the most characters of each.
+const MAX_UNUSED: usize = 50;
+const LONGEST_UNUSED: usize = 320;
+
+impl Records {
+    /// Marks the records that are exceptions, and records the exceptions themselves. While writes are stopped, those
+    /// stay as they are.
+    pub(super) fn note_exceptions(&mut self, situation: &Situation, intent: &Intent) {
+        let allows_writes = situation.observed.allows_writes(intent);
+        let mark = |object: &ObjectIdentity, lifecycle: &mut Lifecycle| {
+            lifecycle.is_exception = situation.exceptions.covers_object(object);
+            if lifecycle.is_exception && allows_writes {
+                lifecycle.removal = Removal::None;
+            }
+        };
+        for object in &mut self.objects {
+            mark(&object.identity, &mut object.lifecycle);
+        }
+        for field in self.fields.iter_mut().filter(|field| field.id.kind == Host::ServiceAccount) {
+            mark(&field.host, &mut field.lifecycle);
+        }
+
+        if allows_writes {
+            self.exceptions = self.current_exceptions(situation, intent);
+        }
+    }
+
+    fn current_exceptions(&self, situation: &Situation, intent: &Intent) -> Vec<Exception> {
+        let Exceptions { entries, is_claimed, .. } = &situation.exceptions;
+        let status = situation.observed.status();
+        let account = status.is_some_and(BindingStatus::has_account_fields).then(|| Host::ServiceAccount.identity(""));
+        let in_class = intent.rendering().map_or(&[][..], |rendering| &rendering.excepted);
+
+        let is_active = |entry: &str| {
+            // If only a part of the class is known, an entry is also active if its object is recorded or was released.
+            let was_ours = || {
+                let local_records = self.objects.iter().filter(|record| !record.is_elsewhere);
+                let mut recorded = local_records.map(|record| &record.identity).chain(&account);
+                released(status).any(|released| released == entry) || recorded.any(|object| names_object(entry, object))
+            };
+            let is_in_class = in_class.iter().any(|(kind, name)| names(entry, kind, name));
+            !is_claimed && (is_in_class || (!knows_class(intent) && was_ours()))
+        };
+        let (active, unused): (Vec<&str>, Vec<&str>) =
+            entries.keys().map(String::as_str).partition(|entry| is_active(entry));
+        let ended = released(status).filter(|entry| *is_claimed || !entries.contains_key(*entry));
+
+        let unused = unused.into_iter().take(MAX_UNUSED).map(|entry| Exception {
+            object: entry.chars().take(LONGEST_UNUSED).collect(),
+            state: if *is_claimed { Ignored } else { NoMatch },
+            left_out: None,
+            until: entries[entry].map(Time),
+        });
+        let active = active.into_iter().map(|entry| Exception {
+            object: entry.to_owned(),
+            state: Active,
+            left_out: left_out(entry, situation, intent),
+            until: entries[entry].map(Time),
+        });
+        let ended =
+            ended.map(|entry| Exception { object: entry.to_owned(), state: Ending, left_out: None, until: None });
+        active.chain(ended).chain(unused).collect()
+    }
+
+    /// The exceptions to store now: without the ended ones whose objects are ours again.
+    pub(super) fn open_exceptions(&self, intent: &Intent) -> Vec<Exception> {
+        let is_ours =
+            |desired: &Desired| self.object(&desired.identity).is_some_and(|object| object.state.hashes().is_some());
+        let is_set = |account: &Desired| {
+            self.fields.iter().any(|field| field.id.kind == Host::ServiceAccount && !field.is_pending)
+                || host::fields(Host::ServiceAccount, &account.manifest).is_ok_and(|fields| fields.is_empty())
+        };
+
+        let is_open = |exception: &&Exception| {
+            let (Some(rendering), Ending) = (intent.rendering(), exception.state) else { return true };
+            let is_named = |desired: &&Desired| names_object(&exception.object, &desired.identity);
+            let objects = rendering.desired.iter().filter(is_named).map(is_ours);
+            let fields = rendering.account.iter().filter(is_named).map(is_set);
+            let waits =
+                |item: &Waiting| item.name.as_ref().is_some_and(|name| names(&exception.object, &item.kind, name));
+            let is_done = objects.chain(fields).reduce(|all, one| all && one).unwrap_or(knows_class(intent));
+            !is_done || rendering.waiting.iter().any(waits)
+        };
+        self.exceptions.iter().filter(is_open).cloned().collect()
+    }
+
+    /// Whether there is an exception that `stored` lacks.
+    pub(super) fn begins_exception(&self, stored: Option<&BindingStatus>) -> bool {
+        let is_new = |exception: &Exception| !released(stored).any(|entry| entry == exception.object);
+        self.exceptions.iter().any(|exception| exception.state == Active && is_new(exception))
+    }
+
+    /// Whether the pass may take an object back, and so overwrite what others have made of it.
+    pub(crate) fn ends_exception(&self, intent: &Intent) -> bool {
+        intent.rendering().is_some() && self.exceptions.iter().any(|exception| exception.state == Ending)
+    }
+}
+
+/// In a canary: the last revision that has edited the item of this exception, and that it has therefore not tried
+/// (class.md C131).
+fn left_out(entry: &str, situation: &Situation, intent: &Intent) -> Option<Revision> {
+    let status = situation.observed.status()?;
+    let is_edited = |(object, hash): &(ObjectIdentity, String)| {
+        let is_same = |previous: &Desired| previous.identity == *object && previous.hash == *hash;
+        names_object(entry, object) && !situation.edit.previous.iter().any(is_same)
+    };
+    let arriving = situation.edit.of_canary.filter(|due| status.revision.is_some_and(|had| had != *due));
+    let edit = arriving.filter(|_| intent.rendering().is_some_and(|class| class.excepted_hashes.iter().any(is_edited)));
+    edit.or_else(|| status.exceptions.iter().find(|stored| stored.object == entry)?.left_out)
+}
+
+/// Whether all objects of the class are known by kind and name.
+fn knows_class(intent: &Intent) -> bool {
+    intent.rendering().is_some_and(|rendering| {
+        rendering.partial.is_none()
+            && rendering.unserved.is_empty()
+            && rendering.waiting.iter().all(|item| item.name.is_some())
+    })
+}

@@ -1,0 +1,21 @@
+//! A string of a manifest that is a template.
+
+use super::{
+    path::FieldPath,
+    template::{Template, Variable},
+};
+
+/// A string of a manifest that is a template.
+#[derive(Debug, Clone)]
+pub struct Leaf {
+    /// The path in the manifest.
+    pub path: FieldPath,
+    /// The parsed string.
+    pub template: Template,
+}
+
+impl Leaf {
+    pub(super) fn uses_item(&self) -> bool {
+        self.template.variables().any(|variable| *variable == Variable::Item)
+    }
+}
