@@ -1,18 +1,16 @@
 //! Builds the requests that give an object the content of its manifest (class.md C31, C34, C148, C149).
 //!
 //! A [`Write`] says whether the object must be read first, which patches come before the apply, what the apply contains,
-//! and what follows a refusal. It does no I/O. The controller sends its requests, and the plan sends them as dry runs:
+//! and what follows a refusal. It does no I/O: [`Write::send`] passes its requests to a [`Server`]. The controller sends
+//! them to the API server, and the plan sends them as dry runs.
 //!
-//! ```text
-//! loop {
-//!     if write.needs_object() { write.prepare(read()) }
-//!     while let Some(patch) = write.next_patch() { write.after_patch(send(patch)), or write.after_refused_patch(…) }
-//!     if let Some(outcome) = write.after_apply(send(write.apply())) { return outcome }
-//! }
-//! ```
+//! An apply alone removes a field that the class has dropped, unless another manager holds it too. `transfer/dropped.rs`
+//! then moves that field to our entry of `managedFields` first.
 //!
 //! | file | its rule |
 //! | --- | --- |
+//! | `send.rs` | the order of the requests |
+//! | `retry.rs` | after which refusal the apply is sent again |
 //! | `transfer.rs` | which fields move between the entries of `managedFields`, so that the apply removes or keeps them |
 //! | `correction.rs` | how an object is compared with its manifest, or made equal to it |
 //! | `dry_run.rs` | what the plan sends in place of two writes, and which values of others a write overwrites |
@@ -31,6 +29,8 @@ mod headless;
 mod pod_account;
 pub(crate) mod pull_secrets;
 pub(crate) mod recreation;
+mod retry;
+mod send;
 pub mod transfer;
 
 use kube::core::{
@@ -57,13 +57,15 @@ use crate::{
     request::{Cause, Outcome, Precondition, Purpose, api_error::Action},
 };
 use pull_secrets::has_pull_secrets;
+use retry::Retry;
+pub use send::{Answer, Server};
 use transfer::{Forced, Transfer, ends_rolling_updates, our_fields, sets_replicas};
 
 /// The most keys in a message.
 const MAX_KEYS: usize = 3;
 
 /// The parameters and the body of a PATCH.
-type Request = (PatchParams, Patch<Box<RawValue>>);
+pub type Request = (PatchParams, Patch<Box<RawValue>>);
 
 /// The creation or update of one object by a server-side apply, with the requests that the apply depends on.
 #[derive(Debug)]
@@ -87,23 +89,10 @@ pub struct Write<'a> {
     trial: Option<Value>,
     /// The patch that is still to be sent before the apply.
     patch: Option<Value>,
-    /// Each kind of refusal leads to one more try at most.
+    /// The refusals that have led to another try.
     retries: Vec<Retry>,
     /// The outcome of the last apply. It stands if the live object shows nothing else to try.
     refused: Option<Outcome>,
-}
-
-/// Why a refused apply is tried again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Retry {
-    /// Calico refuses the precondition of a creation.
-    Precondition,
-    /// The manifest may be invalid only together with a field of the live object.
-    Invalid,
-    /// Another manager holds a field that the edit changes.
-    Conflict,
-    /// An entry of `managedFields` has another version of the kind. Ours is moved first, and then all.
-    Version(Forced),
 }
 
 impl<'a> Write<'a> {
@@ -155,15 +144,13 @@ impl<'a> Write<'a> {
     }
 
     /// Whether [`Self::prepare`] comes before the next request.
-    pub fn needs_object(&self) -> bool {
+    fn needs_object(&self) -> bool {
         self.needs_object
     }
 
     /// Builds the next requests from the whole live object, with its `managedFields`.
-    ///
-    /// # Errors
-    /// The outcome of the write, if there is nothing more to send.
-    pub fn prepare(&mut self, live: &Value) -> Result<(), Outcome> {
+    /// The error is the outcome of the write, if there is nothing more to send.
+    fn prepare(&mut self, live: &Value) -> Result<(), Outcome> {
         if !matches!(self.precondition, Precondition::Uid(uid) if live["metadata"]["uid"] == **uid) {
             return Err(Outcome::PreconditionFailed);
         }
@@ -182,20 +169,7 @@ impl<'a> Write<'a> {
 
         let mut body = body(self.object, self.manifest, live);
         pod_account::replace_old(self.object, &mut body, live, &our_fields(live));
-        self.transfer = match self.cause.purpose {
-            Purpose::Converge if self.force => {
-                // Without repairs, a changed value is a team's.
-                let previous = self.previous_of(live).filter(|previous| marks::is_repaired(previous));
-                Transfer::for_edit(live, &body, previous)
-            }
-            Purpose::Converge => {
-                let after_conflict = self.retries.contains(&Retry::Conflict);
-                Transfer::for_edit_beside_others(live, &mut body, self.ignores(), after_conflict)
-            }
-            Purpose::Repair(_) if self.retries.contains(&Retry::Invalid) => Transfer::for_repair(live, &body),
-            // An adoption removes nothing, and a repair begins with the apply alone.
-            _ => Transfer::default(),
-        };
+        self.transfer = self.choose_transfer(live, &mut body);
         if let Some(forced) = self.forced_entries() {
             let has_moved = self.transfer.move_to_version_of(live, forced);
             if !has_moved && self.transfer.patch().is_none() {
@@ -222,6 +196,24 @@ impl<'a> Write<'a> {
         }
     }
 
+    /// Which fields must move between the entries of `managedFields`. `body` loses the values that are left to others.
+    fn choose_transfer(&self, live: &Value, body: &mut Value) -> Transfer {
+        match self.cause.purpose {
+            Purpose::Converge if self.force => {
+                // Without repairs, a changed value is a team's.
+                let previous = self.previous_of(live).filter(|previous| marks::is_repaired(previous));
+                Transfer::for_edit(live, body, previous)
+            }
+            Purpose::Converge => {
+                let after_conflict = self.retries.contains(&Retry::Conflict);
+                Transfer::for_edit_beside_others(live, body, self.ignores(), after_conflict)
+            }
+            Purpose::Repair(_) if self.retries.contains(&Retry::Invalid) => Transfer::for_repair(live, body),
+            // An adoption removes nothing, and a repair begins with the apply alone.
+            _ => Transfer::default(),
+        }
+    }
+
     /// Refuses an edit that would overwrite a key which a team has filled first. An adoption begins again if the object has
     /// changed since it was compared.
     fn ensure_others_are_spared(&self, live: &Value) -> Result<(), Outcome> {
@@ -238,7 +230,7 @@ impl<'a> Write<'a> {
     }
 
     /// The next request that comes before the apply.
-    pub fn next_patch(&mut self) -> Option<Request> {
+    fn next_patch(&mut self) -> Option<Request> {
         if let Some(whole_edit) = self.trial.take() {
             return Some(trial(&whole_edit));
         }
@@ -251,7 +243,7 @@ impl<'a> Write<'a> {
     ///
     /// If the API server cannot convert the object for one entry, it ignores the new entries or erases all, and reports
     /// success. The patch is then sent again, with more entries in the version of the item.
-    pub fn after_patch(&mut self, metadata: &ObjectMeta) {
+    fn after_patch(&mut self, metadata: &ObjectMeta) {
         let entries = json!(metadata.managed_fields);
         let is_lost = entries[0].is_null() || entries == self.entries_before;
         let was_trial = self.patch.is_some();
@@ -264,31 +256,9 @@ impl<'a> Write<'a> {
         }
     }
 
-    /// The entries that get the version of the item, after a request has failed for the version of an entry.
-    fn forced_entries(&self) -> Option<Forced> {
-        [Forced::All, Forced::Ours].into_iter().find(|forced| self.retries.contains(&Retry::Version(*forced)))
-    }
-
-    /// Moves our entry to the version of `live`, or else all entries. Returns false if that has been tried.
-    fn move_more_entries(&mut self, live: &Value) -> bool {
-        for forced in [Forced::Ours, Forced::All] {
-            if self.retries.contains(&Retry::Version(forced)) {
-                continue;
-            }
-            self.retries.push(Retry::Version(forced));
-            let has_moved = self.transfer.move_to_version_of(live, forced);
-            if has_moved {
-                return true;
-            }
-        }
-        false
-    }
-
     /// Takes note that the request of [`Self::next_patch`] has failed.
-    ///
-    /// # Errors
-    /// The outcome of the write, if it cannot go on.
-    pub fn after_refused_patch(&mut self, outcome: Outcome) -> Result<(), Outcome> {
+    /// The error is the outcome of the write, if it cannot go on.
+    fn after_refused_patch(&mut self, outcome: Outcome) -> Result<(), Outcome> {
         // Admission can refuse the old content, which the edit corrects. So the edit goes on, unless a team would lose
         // something.
         let is_about_content = matches!(
@@ -331,58 +301,6 @@ impl<'a> Write<'a> {
             body["metadata"]["resourceVersion"] = json!(version);
         }
         (params(self.force), Patch::Apply(encoded(&body)))
-    }
-
-    /// The outcome of the write, or `None` if it is tried again. `error` is the API server's response to a refused apply.
-    pub fn after_apply(&mut self, mut outcome: Outcome, error: Option<&Status>) -> Option<Outcome> {
-        if outcome == Outcome::PreconditionFailed && !self.was_read && self.required_version().is_some() {
-            self.needs_object = true;
-            return None;
-        }
-
-        if let Outcome::Applied { left_out, .. } = &mut outcome {
-            *left_out = self.transfer.left_out();
-        }
-        let Outcome::Refused(refusal) = &mut outcome else { return Some(outcome) };
-        if error.is_some_and(custom::is_about_a_version) {
-            // Waiting does not help, although the code is 500.
-            refusal.reason = Reason::InvalidManifest;
-        }
-        if refusal.reason == Reason::InvalidManifest
-            && let Some(warning) = self.warning()
-        {
-            refusal.message = format!("{}; {warning}", refusal.message);
-        }
-
-        let retry = self.retry_after(refusal.reason, error).filter(|retry| !self.retries.contains(retry));
-        let Some(retry) = retry else { return Some(outcome) };
-        self.retries.push(retry);
-        if retry != Retry::Precondition {
-            self.needs_object = true;
-            self.refused = Some(outcome);
-        }
-        None
-    }
-
-    fn retry_after(&self, reason: Reason, error: Option<&Status>) -> Option<Retry> {
-        if self.is_creation() {
-            return error
-                .is_some_and(|error| calico::refuses_version(self.object, error))
-                .then_some(Retry::Precondition);
-        }
-        if error.is_some_and(custom::is_about_a_version) {
-            return Some(Retry::Version(if self.forced_entries().is_none() { Forced::Ours } else { Forced::All }));
-        }
-
-        let can_empty_a_list = || custom::is_custom(self.object) && custom::has_empty_list(self.manifest);
-        match (reason, self.cause.purpose) {
-            (Reason::InvalidManifest, Purpose::Repair(_)) => Some(Retry::Invalid),
-            (Reason::InvalidManifest, Purpose::Converge) if !self.was_read => {
-                (ends_rolling_updates(self.manifest) || can_empty_a_list()).then_some(Retry::Invalid)
-            }
-            (Reason::ApplyConflict, Purpose::Converge) if !self.was_read || self.ignores() => Some(Retry::Conflict),
-            _ => None,
-        }
     }
 
     /// Names the fields that do not follow the edit, with their managers.

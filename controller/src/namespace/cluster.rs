@@ -55,10 +55,6 @@ impl Cluster for RealCluster<'_> {
     }
 
     async fn send_with_cause(&mut self, step: &Step, cause: Cause<'_>) -> Outcome {
-        // A locked object from an included class is annotated with the name of that class.
-        let with_item_class = self.situation.with_item_class(step);
-        let step = with_item_class.as_ref().unwrap_or(step);
-
         let mut outcome = Box::pin(execute_with_worker(self.worker, self.context, self.name, step, cause)).await;
         // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
         // sends nothing while it waits, so a busy API server gets fewer requests.

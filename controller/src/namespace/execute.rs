@@ -16,7 +16,7 @@ use kube::{
     api::{ApiResource, Patch, PatchParams},
 };
 use nsclass_reconcile::{
-    live::object::LiveObject,
+    live::{marks, object::LiveObject},
     object::ObjectRef,
     request::{Cause, Outcome, Step, api_error::Action},
 };
@@ -96,7 +96,7 @@ async fn send(context: &Context, name: &str, step: &Step, cause: Cause<'_>) -> O
             merge(context, log, object, without_access, Action::Delete).await
         }
         Step::Delete { object, uid } => delete(context, log, object, uid).await,
-        Step::Disown { object, uid } => merge(context, log, object, without_marks(uid), Action::Delete).await,
+        Step::Disown { object, uid } => merge(context, log, object, marks::removal(uid), Action::Delete).await,
     }
 }
 
@@ -160,27 +160,6 @@ async fn delete(context: &Context, log: WriteLog<'_>, object: &ObjectRef, uid: &
         Ok(_) => Outcome::DeleteAccepted,
         Err(error) => api_errors::outcome(&error, Action::Delete, &object.identity, &resource),
     }
-}
-
-/// A patch that removes our labels and annotations from the object with this UID.
-fn without_marks(uid: &str) -> Value {
-    let nulls =
-        |keys: &[&str]| keys.iter().map(|key| ((*key).to_owned(), Value::Null)).collect::<serde_json::Map<_, _>>();
-    json!({ "metadata": {
-        "uid": uid,
-        "labels": nulls(&[names::MANAGED_LABEL, names::OBJECT_CLASS_LABEL, names::OBJECT_NAMESPACE_LABEL]),
-        "annotations": nulls(&[
-            names::OBJECT_ANNOTATION,
-            names::OWNER_UID_ANNOTATION,
-            names::DRIFT_ANNOTATION,
-            names::ELSEWHERE_ANNOTATION,
-            names::ITEM_CLASS_ANNOTATION,
-            names::ADOPT_FOR_ANNOTATION,
-            names::RENDERED_ANNOTATION,
-            names::SOURCE_VERSION_ANNOTATION,
-            names::PULL_SECRETS_ANNOTATION,
-        ]),
-    }})
 }
 
 /// Sends a merge patch for an object.

@@ -4,15 +4,16 @@
 //! presence of a mark proves nothing. An object is ours only if its mark names the object itself and the UID of this
 //! namespace (class.md C40).
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_shared::{
     api::Drift,
     class::rank::Rank,
     identity::ObjectIdentity,
     names::{
-        DRIFT_ANNOTATION, ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, MANAGED_LABEL, OBJECT_ANNOTATION, OBJECT_CLASS_LABEL,
-        OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
+        ADOPT_FOR_ANNOTATION, DRIFT_ANNOTATION, ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, ITEM_CLASS_ANNOTATION,
+        MANAGED_LABEL, OBJECT_ANNOTATION, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION,
+        PULL_SECRETS_ANNOTATION, RENDERED_ANNOTATION, SOURCE_VERSION_ANNOTATION,
     },
 };
 use serde_json::{Map, Value, json};
@@ -50,6 +51,35 @@ pub fn mark(manifest: &mut Value, identity: &ObjectIdentity, owner: &Owner<'_>, 
         }
         map[key] = value;
     }
+}
+
+/// Adds the name of the included class that a locked object is from, for the message of the lock. It is added after the
+/// hash is taken, so that it never causes a write.
+pub(crate) fn add_item_class(manifest: &mut Arc<Value>, rank: Rank, class: &str) {
+    let is_locked = rank != Rank::Plain && !manifest["metadata"]["annotations"][DRIFT_ANNOTATION].is_null();
+    if is_locked {
+        Arc::make_mut(manifest)["metadata"]["annotations"][ITEM_CLASS_ANNOTATION] = class.into();
+    }
+}
+
+/// A merge patch that removes our labels and annotations from the object with this UID.
+pub fn removal(uid: &str) -> Value {
+    let nulls = |keys: &[&str]| keys.iter().map(|key| ((*key).to_owned(), Value::Null)).collect::<Map<_, _>>();
+    json!({ "metadata": {
+        "uid": uid,
+        "labels": nulls(&[MANAGED_LABEL, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL]),
+        "annotations": nulls(&[
+            OBJECT_ANNOTATION,
+            OWNER_UID_ANNOTATION,
+            DRIFT_ANNOTATION,
+            ELSEWHERE_ANNOTATION,
+            ITEM_CLASS_ANNOTATION,
+            ADOPT_FOR_ANNOTATION,
+            RENDERED_ANNOTATION,
+            SOURCE_VERSION_ANNOTATION,
+            PULL_SECRETS_ANNOTATION,
+        ]),
+    }})
 }
 
 /// Whether a manifest with marks is of a class with `drift: Repair`.

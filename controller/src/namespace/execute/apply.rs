@@ -3,12 +3,12 @@
 use http::header::{ACCEPT, HeaderValue};
 use kube::{
     api::{ApiResource, DynamicObject, Request},
-    core::{PartialObjectMeta, Status, request::Error as RequestError},
+    core::{ObjectMeta, PartialObjectMeta, Status, request::Error as RequestError},
 };
 use nsclass_reconcile::{
     object::{ObjectRef, Refusal},
     request::{Outcome, Precondition, api_error::Action},
-    write::Write,
+    write::{self, Answer, Server, Write},
 };
 use nsclass_shared::reason::Reason;
 use serde_json::Value;
@@ -43,19 +43,12 @@ pub(super) async fn apply(
         others >= OtherManagers::HaveWritten,
         others == OtherManagers::MayShare,
     );
-    let sender = Sender { context, log, object, resource };
-    loop {
-        if let Err(outcome) = Box::pin(sender.prepare(&mut write)).await {
-            return outcome;
-        }
-
-        let (outcome, error) = sender.apply(&write).await;
-        let Some(outcome) = write.after_apply(outcome, error.as_deref()) else { continue };
-        if let (Outcome::Applied { .. }, Some(warning)) = (&outcome, write.warning()) {
-            sender.warn(&warning);
-        }
-        return outcome;
+    let mut sender = Sender { context, log, object, resource };
+    let outcome = Box::pin(write.send(&mut sender)).await.outcome;
+    if let (Outcome::Applied { .. }, Some(warning)) = (&outcome, write.warning()) {
+        sender.warn(&warning);
     }
+    outcome
 }
 
 struct Sender<'a> {
@@ -65,40 +58,34 @@ struct Sender<'a> {
     resource: ApiResource,
 }
 
-impl Sender<'_> {
-    /// Sends the requests that come before the apply. They have no line in the log. The error is the outcome of the step.
-    async fn prepare(&self, write: &mut Write<'_>) -> Result<(), Outcome> {
-        if write.needs_object() {
-            match content::read(self.context, self.log.owner, self.object).await {
-                Ok(stored) => write.prepare(&stored.whole)?,
-                Err(Outcome::Read(None)) => return Err(Outcome::PreconditionFailed),
-                Err(outcome) => return Err(outcome),
-            }
+impl Server for Sender<'_> {
+    async fn read(&mut self) -> Result<Option<Value>, Outcome> {
+        match content::read(self.context, self.log.owner, self.object).await {
+            Ok(stored) => Ok(Some(stored.whole)),
+            Err(Outcome::Read(None)) => Err(Outcome::PreconditionFailed),
+            Err(outcome) => Err(outcome),
         }
-
-        let identity = &self.object.identity;
-        let url = requests::url(identity, &self.resource);
-        while let Some((params, patch)) = write.next_patch() {
-            // `Write` must see the entries of `managedFields` in the response, which a plain request strips.
-            let request = Request::new(&url).patch_metadata(&identity.name, &params, &patch);
-            match requests::send::<PartialObjectMeta<DynamicObject>>(&self.context.client, request).await {
-                Ok(patched) => write.after_patch(&patched.metadata),
-                Err(error) => {
-                    write.after_refused_patch(api_errors::outcome(&error, Action::Update, identity, &self.resource))?;
-                }
-            }
-        }
-        Ok(())
     }
 
-    /// Sends the apply. Returns its outcome, and the response of the API server if that is an error.
-    async fn apply(&self, write: &Write<'_>) -> (Outcome, Option<Box<Status>>) {
+    /// Such a patch has no line in the log.
+    async fn patch(&mut self, (params, patch): write::Request) -> Result<Option<ObjectMeta>, Outcome> {
+        let identity = &self.object.identity;
+        let url = requests::url(identity, &self.resource);
+        // `Write` must see the entries of `managedFields` in the response, which a plain request strips.
+        let request = Request::new(url).patch_metadata(&identity.name, &params, &patch);
+        match requests::send::<PartialObjectMeta<DynamicObject>>(&self.context.client, request).await {
+            Ok(patched) => Ok(Some(patched.metadata)),
+            Err(error) => Err(api_errors::outcome(&error, Action::Update, identity, &self.resource)),
+        }
+    }
+
+    async fn apply(&mut self, write: &mut Write<'_>) -> Result<Answer, Outcome> {
         let Self { context, log, object, ref resource } = *self;
         let request = apply_request(&requests::url(&object.identity, resource), &object.identity.name, write);
         let updated_resource = (!write.is_creation()).then_some(resource);
         let error = match Box::pin(content::write(context, log, object, write.sent(), request, updated_resource)).await
         {
-            Ok(outcome) => return (outcome, None),
+            Ok(outcome) => return Ok(Answer { outcome, error: None }),
             Err(error) => error,
         };
 
@@ -107,12 +94,12 @@ impl Sender<'_> {
             // The cached discovery of this API group is outdated.
             context.kinds.forget_group(&object.identity.group);
         }
-        match error {
-            kube::Error::Api(status) => (outcome, Some(status)),
-            _ => (outcome, None),
-        }
+        let status = if let kube::Error::Api(status) = error { Some(status) } else { None };
+        Ok(Answer { outcome, error: status })
     }
+}
 
+impl Sender<'_> {
     fn warn(&self, warning: &str) {
         let namespace = self.log.owner;
         let object = &self.object.identity;

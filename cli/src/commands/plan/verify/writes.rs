@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use kube::{
     Api, Client, ResourceExt,
     api::{ApiResource, DynamicObject, PatchParams},
-    core::Status,
+    core::{ObjectMeta, Status},
 };
 use nsclass_reconcile::{
     object::{ObjectRef, Refusal},
@@ -14,7 +14,7 @@ use nsclass_reconcile::{
         Outcome,
         api_error::{Action, ApiError, Asked},
     },
-    write::Write,
+    write::{Answer, Request, Server, Write},
 };
 use nsclass_runtime::sentence;
 use nsclass_shared::{identity::ObjectIdentity, reason::Reason, text::few};
@@ -74,8 +74,6 @@ impl Target<'_> {
     ) -> (Outcome, Option<Box<Status>>) {
         let name = &self.object.identity.name;
         let action = write.action();
-        let send = async |(params, patch)| self.api.patch(name, &PatchParams { dry_run: true, ..params }, &patch).await;
-        let outcome_of = |error: &kube::Error| outcome(error, action, self.object, &self.resource);
 
         let mut live = Value::Null;
         if action == Action::Update {
@@ -91,58 +89,71 @@ impl Target<'_> {
             findings.lost_in_recreation = Write::overwritten(&live, self.manifest);
         }
 
-        loop {
-            if write.needs_object()
-                && findings.unknown.is_none()
-                && let Err(outcome) = write.prepare(&live)
-            {
-                return (outcome, None);
-            }
-            while let Some(patch) = write.next_patch() {
-                if let Err(error) = send(patch).await
-                    && let Err(outcome) = write.after_refused_patch(outcome_of(&error))
-                {
-                    return (outcome, None);
-                }
-            }
+        let Answer { outcome, error } = write.send(&mut DryRun { target: self, action, live, findings }).await;
+        (outcome, error)
+    }
+}
 
-            let mut answer = send(write.apply()).await;
-            if let Err(kube::Error::Api(error)) = &mut answer
-                && let Some(forced) = write.skip_ended_conflicts(error)
-            {
-                answer = send(forced).await;
-            }
-            if let Some(whole_edit) = write.whole_edit(&live, status_of(&answer)) {
-                let whole_answer = send(whole_edit).await;
-                let is_judged =
-                    whole_answer.is_ok() || status_of(&whole_answer).is_some_and(|status| status.code < 500);
-                findings.hides_a_removal = !is_judged && write.hides_a_removal();
-                if is_judged {
-                    answer = whole_answer;
-                }
-            }
+/// The dry runs of one write.
+struct DryRun<'a> {
+    target: &'a Target<'a>,
+    action: Action,
+    /// Null if the object is created, or cannot be read.
+    live: Value,
+    findings: &'a mut Findings,
+}
 
-            if let (Ok(_), Some(conflict)) = (&answer, write.hidden_conflict()) {
-                return (Outcome::Refused(conflict), None);
-            }
+impl DryRun<'_> {
+    async fn send(&self, (params, patch): Request) -> kube::Result<DynamicObject> {
+        let name = &self.target.object.identity.name;
+        self.target.api.patch(name, &PatchParams { dry_run: true, ..params }, &patch).await
+    }
 
-            let outcome = match &answer {
-                Ok(result) => {
-                    findings.warning = write.warning();
-                    findings.overwritten = Write::overwritten(&live, &json!(result));
-                    Outcome::Applied {
-                        uid: result.uid().unwrap_or_default(),
-                        fields: String::new(),
-                        extended: false,
-                        left_out: Vec::new(),
-                    }
-                }
-                Err(error) => outcome_of(error),
-            };
-            if let Some(outcome) = write.after_apply(outcome, status_of(&answer)) {
-                return (outcome, status_of(&answer).cloned().map(Box::new));
+    fn outcome_of(&self, error: &kube::Error) -> Outcome {
+        outcome(error, self.action, self.target.object, &self.target.resource)
+    }
+}
+
+impl Server for DryRun<'_> {
+    async fn read(&mut self) -> Result<Option<Value>, Outcome> {
+        Ok(self.findings.unknown.is_none().then(|| self.live.clone()))
+    }
+
+    async fn patch(&mut self, request: Request) -> Result<Option<ObjectMeta>, Outcome> {
+        self.send(request).await.map(|_| None).map_err(|error| self.outcome_of(&error))
+    }
+
+    /// The patches before it were not stored, so further dry runs show what the apply would do after them.
+    async fn apply(&mut self, write: &mut Write<'_>) -> Result<Answer, Outcome> {
+        let mut answer = self.send(write.apply()).await;
+        if let Err(kube::Error::Api(error)) = &mut answer
+            && let Some(forced) = write.skip_ended_conflicts(error)
+        {
+            answer = self.send(forced).await;
+        }
+        if let Some(whole_edit) = write.whole_edit(&self.live, status_of(&answer)) {
+            let whole_answer = self.send(whole_edit).await;
+            let is_judged = whole_answer.is_ok() || status_of(&whole_answer).is_some_and(|status| status.code < 500);
+            self.findings.hides_a_removal = !is_judged && write.hides_a_removal();
+            if is_judged {
+                answer = whole_answer;
             }
         }
+
+        if let (Ok(_), Some(conflict)) = (&answer, write.hidden_conflict()) {
+            return Err(Outcome::Refused(conflict));
+        }
+
+        let outcome = match &answer {
+            Ok(result) => {
+                self.findings.warning = write.warning();
+                self.findings.overwritten = Write::overwritten(&self.live, &json!(result));
+                let uid = result.uid().unwrap_or_default();
+                Outcome::Applied { uid, fields: String::new(), extended: false, left_out: Vec::new() }
+            }
+            Err(error) => self.outcome_of(error),
+        };
+        Ok(Answer { outcome, error: status_of(&answer).cloned().map(Box::new) })
     }
 }
 

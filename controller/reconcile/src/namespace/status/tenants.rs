@@ -55,22 +55,6 @@ impl Situation {
         let meaning = new_reason.meaning();
         Some((new_reason, format!("{meaning}{affected}{wait} A cluster admin sees more with: nsclass explain {name}")))
     }
-
-    /// The apply of a locked object from an included class, with the name of that class for the message of the lock.
-    /// The name is not part of the manifest or its hash, so it never causes a write.
-    pub fn with_item_class(&self, step: &Step) -> Option<Step> {
-        let Step::Apply { object, manifest, precondition, force } = step else { return None };
-        let class = self.observed.rendering()?.included.get(&object.identity)?;
-        let is_locked = Rank::of(&object.identity.group, &object.identity.kind) != Rank::Plain
-            && !manifest["metadata"]["annotations"][DRIFT_ANNOTATION].is_null();
-        if !is_locked {
-            return None;
-        }
-
-        let mut manifest = manifest.clone();
-        Arc::make_mut(&mut manifest)["metadata"]["annotations"][ITEM_CLASS_ANNOTATION] = class.as_str().into();
-        Some(Step::Apply { object: object.clone(), manifest, precondition: precondition.clone(), force: *force })
-    }
 }
 
 fn reason(status: &BindingStatus) -> Option<Reason> {

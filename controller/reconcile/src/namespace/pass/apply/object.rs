@@ -28,7 +28,7 @@ use crate::{
     },
     live::{
         data::has_keys,
-        drift,
+        drift, marks,
         object::{LiveObject, Ownership},
         role_binding::is_role_binding,
     },
@@ -586,7 +586,12 @@ impl<C: Cluster> Applier<'_, '_, C> {
 
     fn apply_step(&self, precondition: Precondition) -> Step {
         let object = self.desired.reference();
-        let manifest = self.desired.manifest.clone();
+        let mut manifest = self.desired.manifest.clone();
+        let rendering = self.pass.situation.observed.rendering();
+        if let Some(class) = rendering.and_then(|rendering| rendering.included.get(&object.identity)) {
+            marks::add_item_class(&mut manifest, self.desired.rank(), class);
+        }
+
         // A grant is always forced. Its subjects and its rules are one field each, and while a tenant owned that field,
         // nobody could lose access (class.md C50).
         Step::Apply { object, manifest, precondition, force: self.force || self.desired.rank() == Rank::Grant }
