@@ -4,7 +4,9 @@
 //! and `table` joins both into rows and totals. `accept` marks the gaps that are intended.
 
 mod accept;
+mod cell;
 mod management;
+mod objects;
 mod read;
 mod table;
 mod verdicts;
@@ -15,9 +17,10 @@ use nsclass_shared::scope::WatchedNamespace;
 
 use crate::preview::reader::Operator;
 pub(crate) use accept::IntendedGaps;
+pub(crate) use cell::Grade;
 pub(crate) use read::Selection;
 pub(crate) use table::{Check, Row, Table};
-pub(crate) use verdicts::{Grade, Verdicts};
+pub(crate) use verdicts::Verdicts;
 
 /// The number of requests does not depend on the number of namespaces, apart from the pages of lists.
 pub(crate) async fn of_cluster(client: &Client, operator: &Operator, selection: &Selection<'_>) -> Result<Table> {

@@ -4,10 +4,11 @@
 //! - The **state** is what the watches have seen. Every replica keeps it, so that a standby can take over
 //!   ([`context`]).
 //! - A **queue** has the names of the namespaces or classes that need work ([`state::queue`]).
-//! - A **reconcile** reads the state, lets `nsclass_shared` decide, and sends the requests.
+//! - A **reconcile** reads the state, lets [`nsclass_reconcile`] decide, and sends the requests. That crate is in the
+//!   folder `reconcile`, and has all decisions about what a namespace gets or loses.
 //!
 //! ```text
-//! watch ──keys──▶ queues ──▶ namespace: observe → nsclass_reconcile::namespace::reconcile → cluster ────▶ api
+//! watch ──keys──▶ queues ──▶ namespace: observe → decide → cluster ─────────────────────────────▶ api
 //!   │                   └──▶ class: finalizer, revisions, status ───────────────────────────────▶ api
 //!   └──▶ state (namespaces, classes, bindings, drift), which both reconciles read
 //! ```

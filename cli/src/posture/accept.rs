@@ -10,10 +10,8 @@ use serde_json::Value;
 use serde_saphyr::{Spanned, UserMessageFormatter, granit_parser::Parser};
 use wildmatch::WildMatch;
 
-use super::{
-    table::{Check, Row, Table},
-    verdicts::{Grade, Severity},
-};
+use super::table::{Check, Row, Table};
+use crate::posture::cell::{Coverage, Grade};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -40,7 +38,7 @@ enum Namespaces {
 
 /// The worst verdict that passes.
 struct WorstVerdict {
-    severity: Severity,
+    coverage: Coverage,
     accepts_doubt: bool,
 }
 
@@ -154,28 +152,28 @@ fn name_pattern(text: &str) -> Result<WildMatch> {
 
 impl WorstVerdict {
     fn parse(check: Check, value: &Value) -> Result<Self> {
-        use Severity::{Absent, Partial, Slight, Sound};
-        let verdicts: &[(&str, Severity)] = match check {
-            Check::NoClass => &[("false", Sound), ("true", Absent)],
+        use Coverage::{Absent, Full, Partial, Slight};
+        let verdicts: &[(&str, Coverage)] = match check {
+            Check::NoClass => &[("false", Full), ("true", Absent)],
             Check::NotReady => bail!("this cannot be accepted; repair the namespace, or take it out of its class"),
             Check::Ingress | Check::Egress => &[
-                ("limited", Sound),
+                ("limited", Full),
                 ("exposed", Partial),
                 ("open", Absent),
-                ("limited?", Sound),
+                ("limited?", Full),
                 ("exposed?", Partial),
                 ("open?", Absent),
             ],
             Check::Quota => &[("only pods", Partial), ("only others", Slight), ("none", Absent)],
-            Check::PodSecurity => &[("baseline", Sound), ("unset", Partial), ("privileged", Absent)],
+            Check::PodSecurity => &[("baseline", Full), ("unset", Partial), ("privileged", Absent)],
         };
 
         let word = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        let Some((_, severity)) = verdicts.iter().find(|(known, _)| *known == word) else {
+        let Some((_, coverage)) = verdicts.iter().find(|(known, _)| *known == word) else {
             let words: Vec<_> = verdicts.iter().map(|(known, _)| *known).collect();
             bail!("{word:?} cannot be accepted; use one of: {}", words.join(", "));
         };
-        Ok(Self { severity: *severity, accepts_doubt: word.ends_with('?') })
+        Ok(Self { coverage: *coverage, accepts_doubt: word.ends_with('?') })
     }
 
     /// Whether the row needs this verdict to be accepted, and has no worse one.
@@ -184,9 +182,9 @@ impl WorstVerdict {
             return false;
         }
         let Some(cell) = row.cell(check) else {
-            return check == Check::NoClass && self.severity == Severity::Absent;
+            return check == Check::NoClass && self.coverage == Coverage::Absent;
         };
 
-        cell.severity.is_some_and(|severity| severity <= self.severity)
+        cell.coverage.is_some_and(|coverage| coverage <= self.coverage)
     }
 }

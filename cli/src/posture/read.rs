@@ -17,14 +17,12 @@ use kube::{
 use nsclass_runtime::{GetIfExists, sentence};
 use nsclass_shared::{api::NamespaceClassBinding, scope::WatchedNamespace, text::first_few};
 
-use super::{
-    management::{Binding, Management},
-    verdicts::{Listed, LiveObjects, Object, OtherKind},
-};
+use super::management::{Binding, Management};
 use crate::{
     guardrails::traffic::policy::is_other_policy,
     leader::{Leadership, leadership},
     pages,
+    posture::objects::{Listed, LiveObjects, Object, OtherKind},
     preview::reader::{Operator, Reader},
 };
 

@@ -15,9 +15,15 @@ use serde_json::Value;
 
 use super::{
     management::{Management, State},
-    verdicts::{Cell, Grade, LiveObjects, Object, Verdicts},
+    verdicts::Verdicts,
 };
-use crate::readiness::State::{Failing, Ready};
+use crate::{
+    posture::{
+        cell::{Cell, Grade},
+        objects::{LiveObjects, Object},
+    },
+    readiness::State::{Failing, Ready},
+};
 
 /// The values of `--fail-on`, in the order of their columns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, ValueEnum)]

@@ -7,10 +7,12 @@ use serde_json::{Value, json};
 
 use super::{
     management::{Binding, Management},
-    verdicts::{Listed, LiveObjects, OtherKind},
     *,
 };
-use crate::guardrails::traffic::policy::is_other_policy;
+use crate::{
+    guardrails::traffic::policy::is_other_policy,
+    posture::objects::{Listed, LiveObjects, OtherKind},
+};
 
 const DENY: &str = "policyTypes: [Ingress, Egress]";
 

@@ -1,20 +1,19 @@
-//! Judges the guardrails of one namespace.
+//! Judges the guardrails of one namespace. Each gets a [`Cell`], and JSON has the peers and limits behind it.
 
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, BTreeSet, HashMap},
+use std::{cmp::Reverse, collections::BTreeSet};
+
+use super::{
+    cell::{Cell, Coverage},
+    objects::{LiveObjects, Metadata, Object, OtherKind},
 };
-
 use anyhow::{Context, Result};
-use k8s_openapi::api::rbac::v1::{RoleRef, Subject};
 use kube::ResourceExt;
 use nsclass_shared::{
     names::MANAGED_LABEL,
     scope::WatchedNamespace,
     text::{few, first_few},
 };
-use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde::Serialize;
 
 use crate::guardrails::{
     level::Level,
@@ -28,134 +27,6 @@ use crate::guardrails::{
 
 /// How many limits the verdict of a quota names.
 const SHOWN_LIMITS: usize = 2;
-
-/// What is needed of an object of any kind. The spec is parsed later, so that one bad object hides no other.
-#[derive(Clone, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(super) struct Object {
-    pub(super) metadata: Metadata,
-    spec: Option<Box<RawValue>>,
-    pub(super) role_ref: Option<RoleRef>,
-    pub(super) subjects: Option<Vec<Subject>>,
-}
-
-#[derive(Clone, Default, Deserialize)]
-#[serde(default)]
-pub(super) struct Metadata {
-    pub(super) name: String,
-    pub(super) namespace: String,
-    labels: BTreeMap<String, String>,
-}
-
-impl Object {
-    pub(super) fn spec<T: serde::de::DeserializeOwned>(&self) -> serde_json::Result<T> {
-        serde_json::from_str(self.spec.as_ref().map_or("{}", |spec| spec.get()))
-    }
-}
-
-/// The objects of one kind by namespace, if they were listed.
-#[derive(Default)]
-pub(super) struct Listed(Option<HashMap<String, Vec<Object>>>);
-
-impl Listed {
-    pub(super) fn new(objects: Vec<Object>) -> Self {
-        let mut by_namespace: HashMap<String, Vec<Object>> = HashMap::new();
-        for object in objects {
-            by_namespace.entry(object.metadata.namespace.clone()).or_default().push(object);
-        }
-        Self(Some(by_namespace))
-    }
-
-    pub(super) fn in_namespace(&self, name: &str) -> Option<&[Object]> {
-        Some(self.0.as_ref()?.get(name).map_or(&[], Vec::as_slice))
-    }
-}
-
-/// A kind of network policy that the model cannot evaluate.
-pub(super) struct OtherKind {
-    pub(super) name: String,
-    pub(super) is_only_for_egress: bool,
-    /// False if its list or the discovery has failed.
-    pub(super) is_listed: bool,
-    /// The namespaces that have such policies. `None` if they can apply anywhere.
-    pub(super) namespaces: Option<BTreeSet<String>>,
-}
-
-#[derive(Default)]
-pub(super) struct LiveObjects {
-    pub(super) policies: Listed,
-    pub(super) quotas: Listed,
-    pub(super) limit_ranges: Listed,
-    pub(super) role_bindings: Listed,
-    pub(super) other_kinds: Vec<OtherKind>,
-    /// What makes the verdicts of all namespaces uncertain.
-    pub(super) notes: Vec<String>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Grade {
-    Pass,
-    Gap,
-    Uncertain,
-    /// A gap or a doubt that is intended. Only a row says this: its cells keep their true grades.
-    Accepted,
-}
-
-impl Grade {
-    pub(super) fn pass_if(passes: bool) -> Self {
-        if passes { Self::Pass } else { Self::Gap }
-    }
-}
-
-/// How much of a guardrail is there. The worst comes last.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Severity {
-    Sound,
-    Partial,
-    /// A quota that limits neither CPU, memory nor pods.
-    Slight,
-    Absent,
-}
-
-#[derive(Serialize)]
-pub(crate) struct Cell {
-    pub(crate) verdict: String,
-    pub(crate) result: Grade,
-    /// `None` if something could not be read. Such a verdict cannot be accepted.
-    #[serde(skip)]
-    pub(super) severity: Option<Severity>,
-}
-
-impl Cell {
-    fn new(verdict: &str, severity: Severity) -> Self {
-        Self {
-            verdict: verdict.to_owned(),
-            result: Grade::pass_if(severity == Severity::Sound),
-            severity: Some(severity),
-        }
-    }
-
-    fn add_doubt_of(&mut self, kind: &OtherKind) {
-        self.add_doubt();
-        if !kind.is_listed {
-            self.severity = None;
-        }
-    }
-
-    fn add_doubt(&mut self) {
-        if self.result != Grade::Uncertain {
-            self.verdict.push('?');
-            self.result = Grade::Uncertain;
-        }
-    }
-}
-
-impl Default for Cell {
-    fn default() -> Self {
-        Self { verdict: "unknown".to_owned(), result: Grade::Uncertain, severity: None }
-    }
-}
 
 #[derive(Default, Serialize)]
 pub(super) struct Traffic {
@@ -192,7 +63,7 @@ struct QuotaLimit {
     scopes: BTreeSet<Scope>,
 }
 
-/// By default, everything is unknown.
+/// The cells of one namespace. By default, everything is unknown.
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Verdicts {
@@ -210,10 +81,10 @@ impl Verdicts {
         let name = namespace.name_any();
         let level = Level::of(namespace.labels());
         let pod_security = match level.0 {
-            Some(word) if level.rank().is_some_and(|rank| rank > 0) => Cell::new(word, Severity::Sound),
-            Some(word) => Cell::new(word, Severity::Absent),
+            Some(word) if level.rank().is_some_and(|rank| rank > 0) => Cell::new(word, Coverage::Full),
+            Some(word) => Cell::new(word, Coverage::Absent),
             // The default of the cluster can be stricter than `privileged`.
-            None => Cell::new("unset", Severity::Partial),
+            None => Cell::new("unset", Coverage::Partial),
         };
         let mut verdicts = Self { pod_security, ..Self::default() };
 
@@ -324,12 +195,12 @@ fn traffic(policies: &[LivePolicy<'_>], direction: Direction, notes: &mut Vec<St
         notes.push(format!("{direction} {} {ranges}", direction.preposition()));
     }
 
-    let severity = match reach {
-        Reach::Limited => Severity::Sound,
-        Reach::Exposed => Severity::Partial,
-        Reach::Open => Severity::Absent,
+    let coverage = match reach {
+        Reach::Limited => Coverage::Full,
+        Reach::Exposed => Coverage::Partial,
+        Reach::Open => Coverage::Absent,
     };
-    let mut cell = Cell::new(reach.word(), severity);
+    let mut cell = Cell::new(reach.word(), coverage);
     if let Some(live) = policies.iter().find(|live| live.disputed == Some(direction)) {
         notes.push(format!("{} has {direction} rules outside its policyTypes", live.metadata.name));
         cell.add_doubt();
@@ -383,12 +254,12 @@ fn quotas(objects: &[Object]) -> Result<Quotas> {
     of_compute.dedup_by_key(|limit| limit.key.clone());
 
     let cell = if limits.is_empty() {
-        Cell::new("none", Severity::Absent)
+        Cell::new("none", Coverage::Absent)
     } else if of_compute.is_empty() {
-        let severity = if of_pods.is_empty() { Severity::Slight } else { Severity::Partial };
-        Cell::new(&format!("only {}", few(others, SHOWN_LIMITS, ", ")), severity)
+        let coverage = if of_pods.is_empty() { Coverage::Slight } else { Coverage::Partial };
+        Cell::new(&format!("only {}", few(others, SHOWN_LIMITS, ", ")), coverage)
     } else {
-        Cell::new(&few(of_compute.iter().map(in_words).chain(others), SHOWN_LIMITS, ", "), Severity::Sound)
+        Cell::new(&few(of_compute.iter().map(in_words).chain(others), SHOWN_LIMITS, ", "), Coverage::Full)
     };
     let short_verdict = if limits.is_empty() { None } else { Some(short_verdict(&of_compute, &of_pods)) };
     Ok(Quotas { cell, short_verdict, limits: Some(limits) })

@@ -39,7 +39,8 @@ pub use input::{
     own::last_applied,
     rebuild::damage,
     situation::Situation,
-    version::{History, Lookups, Target, Version},
+    target::{Lookups, Target},
+    version::{History, Version},
     wanted::{RuntimeFacts, Subject, Wanted, suspension},
 };
 pub use pace::classes::Paces;

@@ -1,7 +1,8 @@
 //! Decides which namespaces get an edit of a class, step by step (class.md C70).
 //!
-//! Namespaces are ordered by a hash of their names, so that a namespace belongs to the same step for every replica and
-//! after every restart. `advance.rs` decides when the next step is taken.
+//! The **place** of a namespace is a hash of its name and that of the class, so it is the same for every replica and after
+//! every restart. A rollout has **reached** its canaries, and each namespace whose place is less than `below` in its
+//! progress. Each step raises `below`. `advance.rs` decides when the next step is taken.
 
 pub(crate) mod advance;
 mod evidence;

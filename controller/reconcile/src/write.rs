@@ -34,7 +34,7 @@ mod send;
 pub mod transfer;
 
 use kube::core::{
-    ObjectMeta, Status,
+    ObjectMeta,
     params::{Patch, PatchParams, ValidationDirective},
 };
 use nsclass_shared::{
@@ -59,7 +59,7 @@ use crate::{
 use pull_secrets::has_pull_secrets;
 use retry::Retry;
 pub use send::{Answer, Server};
-use transfer::{Forced, Transfer, ends_rolling_updates, our_fields, sets_replicas};
+use transfer::{Transfer, our_fields, sets_replicas};
 
 /// The most keys in a message.
 const MAX_KEYS: usize = 3;

@@ -38,8 +38,6 @@ pub(super) struct RealCluster<'a> {
     pub(super) worker: &'a mut Worker,
     /// What the caches said when the reconcile began.
     pub(super) cached: &'a Basis,
-    /// The facts that were collected from `cached`.
-    pub(super) situation: &'a Situation,
     /// Whether all objects are compared, or only those in `drift`.
     pub(super) check_all: bool,
     pub(super) drift: PossibleDrift,

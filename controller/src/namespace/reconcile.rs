@@ -144,17 +144,8 @@ async fn observe_and_run(
     let situation = observe(context, name, cached, verdict, check_all, drift.clone()).await?;
     let reason_before = ready_reason(cached.binding.as_deref());
 
-    let mut cluster = RealCluster {
-        context,
-        name,
-        worker,
-        cached,
-        situation: &situation,
-        check_all,
-        drift,
-        retry_after: Duration::ZERO,
-        error: None,
-    };
+    let mut cluster =
+        RealCluster { context, name, worker, cached, check_all, drift, retry_after: Duration::ZERO, error: None };
     let pass = Box::pin(namespace::reconcile(&mut cluster, &situation)).await;
 
     if pass.is_recorded() {

@@ -1,6 +1,9 @@
 //! `namespace-class.yaml`: setting the label nsclass.io/name requires the verb `use` on the class.
+//!
+//! `Change::ways` gives every kind of request that makes one change of a namespace: updates, patches and applies.
 
 use anyhow::{Context, Result, ensure};
+use kube::Client;
 use nsclass_shared::names::CLASS_LABEL;
 use serde_json::json;
 
@@ -13,37 +16,53 @@ use crate::policies::{
 const POLICY: &str = "namespace-class";
 
 #[tokio::test]
-async fn bad06_changing_the_class_label_requires_the_verb_use() -> Result<()> {
+async fn bad06_putting_a_namespace_into_a_class_requires_the_verb_use() -> Result<()> {
     let stage = Stage::open("bad06").await?;
-    let (mine, theirs) = (stage.name("mine"), stage.name("theirs"));
+    let class = stage.name("mine");
+    // This user may write namespaces, and may use no class.
     let editor = stage.editor("editor").await?;
+    let denial =
+        ["metadata.labels[nsclass.io/name]", &*editor.user, "verb use", &*class, "to put", "ClusterRoleBinding"];
+
+    for creation in Change::class(Some(&class)).creations(&stage.name("new")) {
+        creation.denied(&editor.client, POLICY, &denial).await?;
+    }
+
+    let unlabelled = stage.namespace_with("free", json!({})).await?;
+    ensure_denied(&stage, &editor.client, &unlabelled, Some(&class), &denial).await
+}
+
+#[tokio::test]
+async fn bad06_a_switch_requires_the_verb_use_for_both_classes() -> Result<()> {
+    let stage = Stage::open("bad06-switch").await?;
+    let allowed_class = stage.name("mine");
+    let other_class = stage.name("theirs");
     let member = stage.editor("member").await?;
     member.may_use(&["mine"]).await?;
 
-    let into = ["metadata.labels[nsclass.io/name]", &*editor.user, "verb use", &*mine, "to put", "ClusterRoleBinding"];
-    for creation in Change::class(Some(&mine)).creations(&stage.name("new")) {
-        creation.denied(&editor.client, POLICY, &into).await?;
-    }
-    let free = stage.namespace_with("free", json!({})).await?;
-    let before = stage.live(&at(&free, "")).await?;
-    for way in Change::class(Some(&mine)).ways(&before) {
-        way.denied(&editor.client, POLICY, &into).await?;
-    }
-    ensure!(stage.live(&at(&free, "")).await? == before, "something was written");
+    let of_other_class = stage.namespace_with("bound", json!({ "labels": { CLASS_LABEL: other_class } })).await?;
+    let may_not_leave = [&*member.user, "verb use", &*other_class, "out of it", "resourceNames"];
+    ensure_denied(&stage, &member.client, &of_other_class, Some(&allowed_class), &may_not_leave).await?;
+    ensure_denied(&stage, &member.client, &of_other_class, None, &may_not_leave).await?;
 
-    let bound = stage.namespace_with("bound", json!({ "labels": { CLASS_LABEL: theirs } })).await?;
-    let before = stage.live(&at(&bound, "")).await?;
-    let out = [&*member.user, "verb use", &*theirs, "out of it", "resourceNames"];
-    for way in [Change::class(Some(&mine)), Change::class(None)].iter().flat_map(|change| change.ways(&before)) {
-        way.denied(&member.client, POLICY, &out).await?;
+    let of_allowed_class = stage.namespace_with("ours", json!({ "labels": { CLASS_LABEL: allowed_class } })).await?;
+    let may_not_join = [&*member.user, "verb use", &*other_class, "to put"];
+    ensure_denied(&stage, &member.client, &of_allowed_class, Some(&other_class), &may_not_join).await
+}
+
+/// Tries each kind of request that sets the label to `class`, or removes it. Each is denied with these words.
+async fn ensure_denied(
+    stage: &Stage,
+    user: &Client,
+    namespace: &str,
+    class: Option<&str>,
+    denial: &[&str],
+) -> Result<()> {
+    let before = stage.live(&at(namespace, "")).await?;
+    for request in Change::class(class).ways(&before) {
+        request.denied(user, POLICY, denial).await?;
     }
-    let ours = stage.namespace_with("ours", json!({ "labels": { CLASS_LABEL: mine } })).await?;
-    let before_ours = stage.live(&at(&ours, "")).await?;
-    for way in Change::class(Some(&theirs)).ways(&before_ours) {
-        way.denied(&member.client, POLICY, &[&member.user, "verb use", &theirs, "to put"]).await?;
-    }
-    ensure!(stage.live(&at(&bound, "")).await? == before, "something was written");
-    ensure!(stage.live(&at(&ours, "")).await? == before_ours, "something was written");
+    ensure!(stage.live(&at(namespace, "")).await? == before, "something was written");
     Ok(())
 }
 
@@ -52,10 +71,12 @@ async fn bad06_an_apply_without_the_label_counts_as_removing_it() -> Result<()> 
     let stage = Stage::open("bad06-apply").await?;
     let class = stage.name("class");
     let editor = stage.editor("editor").await?;
-    for (short, rest) in [("main", ""), ("status", "/status")] {
-        let name = stage.namespace_with(short, json!({})).await?;
-        let path = at(&name, rest);
+    // A write of the status of a namespace can change its labels too.
+    for (short_name, subresource) in [("main", ""), ("status", "/status")] {
+        let name = stage.namespace_with(short_name, json!({})).await?;
+        let path = at(&name, subresource);
         Change::class(Some(&class)).by_apply(&name, &path, "setter").done(&stage.admin).await?;
+
         let removal = Change::class(None).by_apply(&name, &path, "setter");
         removal.denied(&editor.client, POLICY, &[&class, "out of it"]).await?;
         let left = removal.done(&stage.admin).await?;
@@ -73,6 +94,7 @@ async fn bad06_with_the_verb_use_every_request_is_allowed() -> Result<()> {
     for creation in Change::class(Some(&first)).creations(&stage.name("new")) {
         creation.dry().done(&member.client).await?;
     }
+
     let name = stage.name("pay");
     Ask::post(
         "/api/v1/namespaces",
@@ -82,10 +104,10 @@ async fn bad06_with_the_verb_use_every_request_is_allowed() -> Result<()> {
     .await?;
     let live = stage.live(&at(&name, "")).await?;
     for change in [Change::class(Some(&second)), Change::class(None)] {
-        for way in change.ways(&live) {
-            let written = way.clone().dry().done(&member.client).await?;
+        for request in change.ways(&live) {
+            let written = request.clone().dry().done(&member.client).await?;
             let label = written["metadata"]["labels"].get(CLASS_LABEL).and_then(|label| label.as_str());
-            ensure!(label == change.value, "{way} made it {label:?}");
+            ensure!(label == change.value, "{request} made it {label:?}");
         }
     }
     Ok(())
@@ -98,14 +120,14 @@ async fn writes_that_do_not_change_the_label_need_no_permission() -> Result<()> 
     let editor = stage.editor("editor").await?;
     let live = stage.live(&at(&name, "")).await?;
     for map in ["labels", "annotations"] {
-        for way in (Change { map, key: "team", value: Some("blue") }).ways(&live) {
-            way.dry().done(&editor.client).await?;
+        for request in (Change { map, key: "team", value: Some("blue") }).ways(&live) {
+            request.dry().done(&editor.client).await?;
         }
     }
     // Another manager applies the same value.
     let class = live["metadata"]["labels"][CLASS_LABEL].as_str().context("the label exists")?;
-    for way in Change::class(Some(class)).ways(&live) {
-        way.dry().done(&editor.client).await?;
+    for request in Change::class(Some(class)).ways(&live) {
+        request.dry().done(&editor.client).await?;
     }
     Ok(())
 }

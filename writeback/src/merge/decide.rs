@@ -91,7 +91,7 @@ impl Decided {
                 // The record needs the namespace's UID, to tell a deleted namespace from a deleted object (F50).
                 let namespace_uid =
                     self.after.bases.get(&Streamed::around(id)).and_then(|basis| basis.namespace_uid.as_ref());
-                let namespace = namespace_uid.map_or(0, |uid| key.text(ROOT, uid));
+                let namespace = namespace_uid.map(|uid| key.text(ROOT, uid));
                 let first_record = || hash().map(|document| Record { document, namespace, ..Record::default() });
                 let kept_record = self.healed.get(id).or(self.before.records.get(id));
                 agreed.set(id, kept_record.cloned().or_else(first_record));
@@ -581,14 +581,14 @@ impl Decider<'_> {
     fn with_location(&self, id: &LiveId, mut record: Record, before: Option<&Record>) -> Record {
         let Inputs { key, folder, .. } = self.inputs;
         if let Some(basis) = self.out.after.bases.get(&Streamed::around(id)) {
-            record.namespace = basis.namespace_uid.as_ref().map_or(0, |uid| key.text(ROOT, uid));
-            record.selection = key.text(ROOT, &basis.selectors());
+            record.namespace = basis.namespace_uid.as_ref().map(|uid| key.text(ROOT, uid));
+            record.selection = Some(key.text(ROOT, &basis.selectors()));
         }
 
         let includers = includers(key, folder, id);
         let includer = match before {
             Some(before) if before.uid == record.uid && before.is_switched_off(&includers) => before.includer,
-            _ => includers.last().copied().unwrap_or_default(),
+            _ => includers.last().copied(),
         };
         Record { includer, ..record }
     }

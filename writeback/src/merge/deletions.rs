@@ -69,11 +69,14 @@ pub(super) fn find(inputs: &Inputs<'_>, agreed: &mut Agreed, list: &Resync) -> V
     let mut documents = Documents::new(inputs.folder);
     // If the selectors have changed since the object was seen, only its document can tell whether they select it.
     let mut is_selected = |id: &LiveId, record: &Record| {
-        inputs.basis.filter(|basis| record.selection != inputs.key.text(ROOT, &basis.selectors())).is_none_or(|basis| {
-            let labels =
-                documents.take(id).and_then(|document| Deserialize::deserialize(&document["metadata"]["labels"]).ok());
-            basis.selection.picks(&labels.unwrap_or_default())
-        })
+        inputs.basis.filter(|basis| record.selection != Some(inputs.key.text(ROOT, &basis.selectors()))).is_none_or(
+            |basis| {
+                let labels = documents
+                    .take(id)
+                    .and_then(|document| Deserialize::deserialize(&document["metadata"]["labels"]).ok());
+                basis.selection.picks(&labels.unwrap_or_default())
+            },
+        )
     };
     let mut deleted = Vec::new();
     for (id, record) in agreed.records.clone().iter().filter(|(id, _)| is_absent(id)) {

@@ -42,12 +42,15 @@ pub(crate) struct Record {
     /// Whether the last version that was seen asked that the document be removed with the object.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) asks_to_prune: bool,
-    /// The hash of the UID of its namespace. This and the next two are 0 if they are not known.
-    pub(super) namespace: u64,
-    /// The hash of the selectors with which it was last seen.
-    pub(super) selection: u64,
-    /// The hash of the outermost kustomization that included its document.
-    pub(super) includer: u64,
+    /// The hash of the UID of its namespace, if that is known.
+    #[serde(with = "zero_for_none")]
+    pub(super) namespace: Option<u64>,
+    /// The hash of the selectors with which it was last seen, if they are known.
+    #[serde(with = "zero_for_none")]
+    pub(super) selection: Option<u64>,
+    /// The hash of the outermost kustomization that included its document, if one did.
+    #[serde(with = "zero_for_none")]
+    pub(super) includer: Option<u64>,
     /// The paths of live fields that a commit has removed. An applier can still remove them, also after a revert.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) withdrawn: Vec<u64>,
@@ -61,7 +64,8 @@ pub(crate) struct Record {
     /// The paths to which a rollback has given a value that can be secret. A later edit of such a field can keep it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) unproven: Vec<u64>,
-    /// Only in the second record of an object, which has nothing else.
+    /// What the object has hidden. This is stored in a record of its own, in which all other fields are empty, because it
+    /// must outlive the agreed state and the target.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) hidden: Option<Box<Hidden>>,
     /// In a stored record: the commit on top of which a change of this object is being pushed.
@@ -96,15 +100,14 @@ impl Record {
         self.fields.binary_search_by_key(&path, |field| field.path).ok().map(|at| self.fields[at])
     }
 
-    /// Whether the object was seen in the namespace with this UID. A record with the namespace 0 does not say,
-    /// and so matches every UID.
+    /// Whether the object was seen in the namespace with this UID. A record that does not say matches every UID.
     pub(super) fn is_in(&self, key: &Key, uid: &str) -> bool {
-        [0, key.text(ROOT, uid)].contains(&self.namespace)
+        self.namespace.is_none_or(|seen| seen == key.text(ROOT, uid))
     }
 
     /// Whether a commit has taken the document out of its kustomization. `includers` include it now.
     pub(super) fn is_switched_off(&self, includers: &[u64]) -> bool {
-        self.includer != 0 && !includers.contains(&self.includer)
+        self.includer.is_some_and(|includer| !includers.contains(&includer))
     }
 
     /// The second of the last write that this state has seen.
@@ -123,6 +126,20 @@ impl Record {
 
     pub(super) fn root(&self) -> Field {
         self.field(ROOT).unwrap_or(Field::unknown(ROOT))
+    }
+}
+
+/// The stored form of a hash that can be missing.
+mod zero_for_none {
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    #[allow(clippy::ref_option, reason = "serde passes a reference")]
+    pub(super) fn serialize<S: Serializer>(hash: &Option<u64>, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u64(hash.unwrap_or(0))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+        u64::deserialize(deserializer).map(|hash| (hash != 0).then_some(hash))
     }
 }
 

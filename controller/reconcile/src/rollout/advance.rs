@@ -20,21 +20,19 @@
 //! [`Evidence`] that a canary has applied the edit, so it does not matter why the canaries are missing. A return to a
 //! finished revision needs no evidence.
 
+mod record;
+mod verdict;
+
 use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
 
-use crate::rollout::has_reached;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use nsclass_shared::{
-    api::{
-        CanaryRecord, ClassStatus, Failures, Promotion, Revision, Rollout, RolloutProgress, RolloutRecord, conditions,
-        get_condition,
-    },
-    reason::Reason,
+use nsclass_shared::api::{
+    ClassStatus, Failures, Promotion, Revision, Rollout, RolloutProgress, RolloutRecord, conditions, get_condition,
 };
 
 use super::{
@@ -43,13 +41,15 @@ use super::{
     places,
     summary::{NamespaceSummary, Unhealthy},
 };
+use crate::rollout::has_reached;
+use verdict::{NamespaceResult, NamespaceVerdict};
 
 /// How many namespaces are remembered of a halted rollout, beyond `maxFailing`.
 const MAX_HALTED_BY: usize = 100;
 const MAX_EARLIER_REVISIONS: usize = 10;
 const MAX_REPLACED: usize = 100;
 
-/// All that the status of a class stores about its rollout.
+/// Where a rollout stands: all that the status of a class stores about it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Standing {
     pub(crate) state: RolloutState,
@@ -76,28 +76,6 @@ pub(crate) struct Facts<'a> {
     pub(crate) unhealthy: Option<&'a [Unhealthy]>,
     pub(crate) now: Timestamp,
 }
-
-/// How a namespace counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum NamespaceVerdict {
-    /// It was never reconciled. Some classes get new namespaces all day, so these neither restart the pause nor hold up
-    /// the step.
-    New,
-    /// It does not have the revision yet.
-    Applying,
-    /// A canary that still has time to become healthy.
-    Unhealthy,
-    Ready,
-    /// It has the revision, and all that fails there failed before.
-    OnlyOldFailures,
-    /// It says nothing about the revision: it was passed, is on hold, or has failed before in an unknown way.
-    Ignored,
-    Failing,
-    /// A canary that has timed out and is healthy again. It counts as failing, but the pause runs.
-    Recovering,
-}
-
-type Judged<'a> = (&'a NamespaceSummary, NamespaceVerdict);
 
 impl Standing {
     pub(crate) fn of(status: &ClassStatus) -> Self {
@@ -175,14 +153,14 @@ impl Standing {
         }
         self.update_record(rollout, facts);
 
-        let judged = self.judge(facts);
-        let mut failing = self.failing(&judged);
+        let results = self.judge(facts);
+        let mut failing = self.failing(&results);
         let promotion = self.take_promotion(rollout, revision, progress.step, &mut failing);
         if promotion.as_ref().is_some_and(|promotion| promotion.full) {
             return self.finished(revision);
         }
         if failing.len() > max_failing(rollout) {
-            return self.halted(rollout, progress, &failing, &judged, facts);
+            return self.halted(rollout, progress, &failing, &results, facts);
         }
         if namespaces.is_empty() || (begins && facts.is_first_step_the_last()) {
             return self.finished(revision);
@@ -198,13 +176,13 @@ impl Standing {
         }
 
         let places = LazyCell::new(|| places(class, namespaces));
-        let count_reached = |progress: &RolloutProgress| reached(class, progress, &judged).len();
+        let count_reached = |progress: &RolloutProgress| reached(class, progress, &results).len();
         if count_reached(&progress) == 0 && !rollout.paused {
             // The namespaces of the step are gone, so others take their place.
             progress.below = below(rollout, progress.step, &places).max(progress.below);
         }
 
-        let in_step = reached(class, &progress, &judged);
+        let in_step = reached(class, &progress, &results);
         let step_wait = hold(&mut progress, rollout, &in_step, facts);
         let may_wait = promotion.is_none() && (rollout.paused || !in_step.is_empty());
         if may_wait && let Some(wait) = step_wait {
@@ -274,11 +252,11 @@ impl Standing {
         rollout: &Rollout,
         mut progress: RolloutProgress,
         failing: &BTreeSet<String>,
-        judged: &[Judged<'_>],
+        results: &[NamespaceResult<'_>],
         facts: &Facts<'_>,
     ) -> (Self, Wait) {
-        if judged.iter().filter(|(_, verdict)| *verdict == NamespaceVerdict::Recovering).count() == failing.len() {
-            let in_step = reached(facts.class, &progress, judged);
+        if results.iter().filter(|(_, verdict)| *verdict == NamespaceVerdict::Recovering).count() == failing.len() {
+            let in_step = reached(facts.class, &progress, results);
             hold(&mut progress, rollout, &in_step, facts);
         } else {
             progress.ready_since = None;
@@ -290,90 +268,6 @@ impl Standing {
         self.halted_by.truncate(max_failing(rollout).saturating_add(MAX_HALTED_BY));
         let state = RolloutState { revision: Some(facts.revision), progress: Some(progress) };
         (Self { state, ..self }, Wait::Halted(failing.iter().cloned().collect()))
-    }
-
-    /// Forgets the failures that are over, and adds up the unhealthy time of each canary.
-    fn update_record(&mut self, rollout: &Rollout, facts: &Facts<'_>) {
-        let still_failing = facts.namespaces.iter().filter(|summary| self.began_to_fail(summary, facts));
-        let still_failing: BTreeSet<&String> = still_failing.map(|summary| &summary.namespace).collect();
-        self.record.passed.retain(|name| still_failing.contains(name));
-
-        let mut stored: BTreeMap<_, _> =
-            self.record.canaries.drain(..).map(|canary| (canary.namespace.clone(), canary)).collect();
-        let Some(unhealthy) = facts.unhealthy else { return };
-        let worst: BTreeMap<_, _> = unhealthy.iter().rev().map(|fault| (&fault.namespace, fault)).collect();
-        for NamespaceSummary { namespace, .. } in facts.active_canaries() {
-            let fault = worst.get(namespace).copied();
-            let record = match stored.remove(namespace) {
-                Some(record) => record,
-                None if fault.is_some() => CanaryRecord {
-                    namespace: namespace.clone(),
-                    healthy: false,
-                    since: Time(self.unhealthy_since.unwrap_or(facts.now)),
-                    unhealthy_seconds: 0,
-                    timed_out: None,
-                },
-                None => continue,
-            };
-            self.record.canaries.push(timed(record, fault, rollout.pause.0, facts.now));
-        }
-    }
-
-    fn judge<'a>(&self, facts: &Facts<'a>) -> Vec<Judged<'a>> {
-        let passed: BTreeSet<&String> = self.record.passed.iter().collect();
-        let canaries: BTreeMap<_, _> = self.record.canaries.iter().map(|canary| (&canary.namespace, canary)).collect();
-
-        let verdict = |summary: &NamespaceSummary| {
-            let name = &summary.namespace;
-            let is_new_failure = self.began_to_fail(summary, facts) && !passed.contains(name);
-            let is_former_canary = facts.unhealthy.is_some() && !summary.is_canary && self.halted_by.contains(name);
-            let failures = facts.failures.get(name);
-
-            match (summary.ready, canaries.get(name)) {
-                // The class is accepted, so this binding is out of date.
-                _ if summary.says(&[Reason::ClassInvalid]) => NamespaceVerdict::Applying,
-                _ if summary.is_on_hold() || is_former_canary => NamespaceVerdict::Ignored,
-                (Some(false), _) if is_new_failure && summary.revision == Some(facts.revision) => {
-                    NamespaceVerdict::Failing
-                }
-                (Some(false), _) if is_new_failure && summary.awaits(Some(facts.revision)) => {
-                    NamespaceVerdict::Applying
-                }
-                (_, Some(CanaryRecord { healthy: false, timed_out: Some(_), .. })) => NamespaceVerdict::Failing,
-                (_, Some(CanaryRecord { healthy: true, timed_out: Some(_), .. })) => NamespaceVerdict::Recovering,
-                (_, Some(CanaryRecord { healthy: false, .. })) => NamespaceVerdict::Unhealthy,
-                // The edit can still break another item there.
-                _ if failures.is_some() && summary.fails_before_getting(facts.revision) => NamespaceVerdict::Applying,
-                (Some(false), _)
-                    if summary.revision == Some(facts.revision) && failures.is_some_and(Failures::are_all_old) =>
-                {
-                    NamespaceVerdict::OnlyOldFailures
-                }
-                (Some(false), _) => NamespaceVerdict::Ignored,
-                _ if summary.is_ready_with(facts.revision) => NamespaceVerdict::Ready,
-                (None, _) if summary.revision.is_none() => NamespaceVerdict::New,
-                _ => NamespaceVerdict::Applying,
-            }
-        };
-
-        facts.namespaces.iter().map(|summary| (summary, verdict(summary))).collect()
-    }
-
-    /// The namespaces that count for `maxFailing`.
-    fn failing(&self, judged: &[Judged<'_>]) -> BTreeSet<String> {
-        let mut failing: BTreeSet<String> = self.halted_by.iter().cloned().collect();
-        for (summary, verdict) in judged {
-            match verdict {
-                NamespaceVerdict::Failing | NamespaceVerdict::Recovering => {
-                    failing.insert(summary.namespace.clone());
-                }
-                NamespaceVerdict::Ready | NamespaceVerdict::OnlyOldFailures => {
-                    failing.remove(&summary.namespace);
-                }
-                _ => {}
-            }
-        }
-        failing
     }
 
     /// The promotion that takes effect now. The namespaces that it passes leave `failing`. It is dropped if the rollout
@@ -464,46 +358,30 @@ fn elapsed(since: &Time, now: Timestamp) -> Duration {
     Duration::try_from(now.duration_since(since.0)).unwrap_or_default()
 }
 
-fn reached<'a>(class: &str, progress: &RolloutProgress, judged: &[Judged<'a>]) -> Vec<Judged<'a>> {
-    judged
+fn reached<'a>(class: &str, progress: &RolloutProgress, results: &[NamespaceResult<'a>]) -> Vec<NamespaceResult<'a>> {
+    results
         .iter()
         .filter(|(summary, _)| has_reached(progress, class, &summary.namespace, summary.is_canary))
         .copied()
         .collect()
 }
 
-/// The record of a canary after a read. It changes only with the health, so that waiting causes no writes.
-fn timed(mut record: CanaryRecord, fault: Option<&Unhealthy>, pause: Duration, now: Timestamp) -> CanaryRecord {
-    if record.healthy != fault.is_none() {
-        if !record.healthy {
-            record.unhealthy_seconds += elapsed(&record.since, now).as_secs();
-        }
-        record.healthy = fault.is_none();
-        record.since = Time(now);
-    }
-
-    let time_in_state = elapsed(&record.since, now);
-    match fault {
-        Some(fault) if Duration::from_secs(record.unhealthy_seconds) + time_in_state >= fault.timeout => {
-            record.timed_out = Some(fault.cause.clone());
-        }
-        None if time_in_state >= pause => record.timed_out = None,
-        _ => {}
-    }
-    record
-}
-
 /// Runs the pause of the current step. Returns why the rollout waits there, or `None` if the step is over.
-fn hold(progress: &mut RolloutProgress, rollout: &Rollout, in_step: &[Judged<'_>], facts: &Facts<'_>) -> Option<Wait> {
+fn hold(
+    progress: &mut RolloutProgress,
+    rollout: &Rollout,
+    in_step: &[NamespaceResult<'_>],
+    facts: &Facts<'_>,
+) -> Option<Wait> {
     let any = |wanted: NamespaceVerdict| in_step.iter().any(|(_, verdict)| *verdict == wanted);
-    let is_busy = |(summary, verdict): &Judged<'_>| {
+    let is_busy = |(summary, verdict): &NamespaceResult<'_>| {
         *verdict == NamespaceVerdict::Applying || (*verdict == NamespaceVerdict::Ready && summary.is_losing)
     };
     let are_all_new =
         any(NamespaceVerdict::New) && in_step.iter().all(|(_, verdict)| *verdict == NamespaceVerdict::New);
 
     if are_all_new || any(NamespaceVerdict::Unhealthy) || in_step.iter().any(is_busy) {
-        let is_in_doubt = in_step.iter().any(|judged| judged.0.revision == Some(facts.revision) && is_busy(judged));
+        let is_in_doubt = in_step.iter().filter(|(summary, _)| summary.revision == Some(facts.revision)).any(is_busy);
         if any(NamespaceVerdict::Unhealthy) || (is_in_doubt && !any(NamespaceVerdict::Ready)) {
             progress.ready_since = None;
         }

@@ -1,9 +1,11 @@
 //! Where the rollout of a class without a status continues, because it was created again or restored (class.md C71).
+//!
+//! The result is a [`Standing`]: what the lost status would have said about the rollout.
 
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::{Revision, Rollout},
+    api::{Revision, Rollout, RolloutProgress},
     names::{CHECKPOINT_ANNOTATION, FIRST_NUMBER_ANNOTATION, UNFINISHED_ANNOTATION},
 };
 
@@ -44,18 +46,17 @@ impl RolloutHistory {
             return None;
         }
 
-        let mut state = RolloutState { revision: Some(newest.revision), progress: None };
-        let mut standing = if let Some(checkpoint) = &newest.checkpoint {
-            let mut progress = checkpoint.progress(class, rollout, namespaces);
-            if rollout.paused || !checkpoint.halted_by.is_empty() {
-                // The step can have other namespaces by now, and a stopped rollout must not reach them.
-                let spared = namespaces.iter().filter(|other| !other.is_canary && other.revision != state.revision);
-                progress.below = spared.map(|other| place(class, &other.namespace)).fold(progress.below, u32::min);
+        let revision = Some(newest.revision);
+        let mut standing = match &newest.checkpoint {
+            None => Standing { state: RolloutState { revision, progress: None }, ..Standing::default() },
+            Some(checkpoint) => {
+                let mut progress = checkpoint.progress(class, rollout, namespaces);
+                let is_stopped = rollout.paused || !checkpoint.halted_by.is_empty();
+                if is_stopped {
+                    reach_no_further_namespace(&mut progress, class, newest.revision, namespaces);
+                }
+                Standing::at_checkpoint(RolloutState { revision, progress: Some(progress) }, checkpoint)
             }
-            state.progress = Some(progress);
-            Standing::at_checkpoint(state, checkpoint)
-        } else {
-            Standing { state, ..Standing::default() }
         };
 
         for entry in older.iter().filter(|entry| entry.is_finished && !self.is_taken_back(entry)) {
@@ -71,6 +72,21 @@ impl RolloutHistory {
     /// Whether the class has since returned to a revision from before this one.
     fn is_taken_back(&self, entry: &Entry) -> bool {
         self.0.iter().any(|later| later.first_number < entry.number && entry.number < later.number)
+    }
+}
+
+/// The step can have other namespaces by now, and a stopped rollout must not reach them. A rollout reaches the namespaces
+/// whose hash, or place, is less than `below`. So `below` is lowered to the first namespace that lacks the revision.
+fn reach_no_further_namespace(
+    progress: &mut RolloutProgress,
+    class: &str,
+    revision: Revision,
+    namespaces: &[NamespaceSummary],
+) {
+    for summary in namespaces {
+        if !summary.is_canary && summary.revision != Some(revision) {
+            progress.below = progress.below.min(place(class, &summary.namespace));
+        }
     }
 }
 

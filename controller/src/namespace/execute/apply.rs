@@ -3,7 +3,7 @@
 use http::header::{ACCEPT, HeaderValue};
 use kube::{
     api::{ApiResource, DynamicObject, Request},
-    core::{ObjectMeta, PartialObjectMeta, Status, request::Error as RequestError},
+    core::{ObjectMeta, PartialObjectMeta, request::Error as RequestError},
 };
 use nsclass_reconcile::{
     object::{ObjectRef, Refusal},

@@ -142,51 +142,77 @@ pub(super) async fn write(
     log: WriteLog<'_>,
     object: &ObjectRef,
     sent: &Value,
-    mut request: Result<HttpRequest<Vec<u8>>, RequestError>,
+    request: Result<HttpRequest<Vec<u8>>, RequestError>,
     updated_resource: Option<&ApiResource>,
 ) -> Result<Outcome, kube::Error> {
     if !is_guardrail_or_grant(object) {
-        let request = requests::send::<Seen>(&context.client, request);
-        let seen = log.send(&object.identity, request, ResourceExt::resource_version).await?;
-        context.drift.versions.note_seen(log.owner, &object.identity, &seen);
-        return Ok(seen.applied());
+        return send_for_metadata(context, log, object, request).await.map(Seen::applied);
     }
 
-    // Ask for the whole object in the response, instead of only its metadata.
-    if let Ok(request) = &mut request {
-        request.headers_mut().remove(http::header::ACCEPT);
-    }
-    let request = requests::send::<Value>(&context.client, request);
-    let version_of = |whole: &Value| whole["metadata"]["resourceVersion"].as_str().map(str::to_owned);
-    let whole = match log.send(&object.identity, request, version_of).await {
-        Ok(whole) => whole,
-        Err(error) => {
-            remember_refused_ranges(context, object, &error);
-            return Err(error);
-        }
-    };
-    let seen = Seen::deserialize(&whole).map_err(kube::Error::SerdeError)?;
-    context.drift.versions.note_seen(log.owner, &object.identity, &seen);
+    let (seen, whole) = send_for_whole_object(context, log, object, request).await?;
     if let Some(refusal) = changed_by_admission(object, sent, &whole, &seen) {
         return Ok(Outcome::Refused(refusal));
     }
 
-    // An apply keeps the defaults that the API server derived from an earlier manifest, such as `policyTypes`. Report
-    // an object with such a leftover as `extended`, as if others had added the field.
     let mut outcome = seen.clone().applied();
-    if let Outcome::Applied { extended, .. } = &mut outcome
+    if let (Outcome::Applied { extended, .. }, Some(resource)) = (&mut outcome, updated_resource)
         && !*extended
-        && let Some(resource) = updated_resource
-        && has_extra_fields(&whole["spec"], &sent["spec"])
     {
-        let url = requests::url(&object.identity, resource);
-        let stored = StoredObject { resource: resource.clone(), url, seen, content: content(&whole), whole };
-        let exact = true;
-        let patch = correcting_patch(context, object, &stored, sent, exact).await;
-        let is_correct = matches!(patch, Ok(None));
-        *extended = !is_correct;
+        *extended = has_outdated_default(context, object, resource, sent, seen, whole).await;
     }
     Ok(outcome)
+}
+
+async fn send_for_metadata(
+    context: &Context,
+    log: WriteLog<'_>,
+    object: &ObjectRef,
+    request: Result<HttpRequest<Vec<u8>>, RequestError>,
+) -> Result<Seen, kube::Error> {
+    let request = requests::send::<Seen>(&context.client, request);
+    let seen = log.send(&object.identity, request, ResourceExt::resource_version).await?;
+    context.drift.versions.note_seen(log.owner, &object.identity, &seen);
+    Ok(seen)
+}
+
+async fn send_for_whole_object(
+    context: &Context,
+    log: WriteLog<'_>,
+    object: &ObjectRef,
+    mut request: Result<HttpRequest<Vec<u8>>, RequestError>,
+) -> Result<(Seen, Value), kube::Error> {
+    if let Ok(request) = &mut request {
+        // The header asks for only the metadata.
+        request.headers_mut().remove(http::header::ACCEPT);
+    }
+    let request = requests::send::<Value>(&context.client, request);
+    let version_of = |whole: &Value| whole["metadata"]["resourceVersion"].as_str().map(str::to_owned);
+    let response = log.send(&object.identity, request, version_of).await;
+    let whole = response.inspect_err(|error| remember_refused_ranges(context, object, error))?;
+
+    let seen = Seen::deserialize(&whole).map_err(kube::Error::SerdeError)?;
+    context.drift.versions.note_seen(log.owner, &object.identity, &seen);
+    Ok((seen, whole))
+}
+
+/// Whether the object still has a default that the API server derived from an earlier manifest, such as `policyTypes`.
+/// An apply keeps such a field, so it counts as one that others have added.
+async fn has_outdated_default(
+    context: &Context,
+    object: &ObjectRef,
+    resource: &ApiResource,
+    sent: &Value,
+    seen: Seen,
+    whole: Value,
+) -> bool {
+    if !has_extra_fields(&whole["spec"], &sent["spec"]) {
+        return false;
+    }
+
+    let url = requests::url(&object.identity, resource);
+    let stored = StoredObject { resource: resource.clone(), url, seen, content: content(&whole), whole };
+    let exact = true;
+    !matches!(correcting_patch(context, object, &stored, sent, exact).await, Ok(None))
 }
 
 /// Remembers the IP ranges that the API server refused in a policy. A new range enqueues the namespace, so that the

@@ -121,17 +121,28 @@ pub(super) fn add(
     Ok((folder, after))
 }
 
-/// The patch that deletes the object.
+/// The position of the patch that deletes the object. Of several, one that names its namespace counts.
 fn deletion(parts: &Parts<'_>, new: &Missing<'_>) -> Option<usize> {
-    let names = [Some(&*new.id.name), written_name(parts, new)];
-    let names = [names, names.map(|name| without_hash(name?))].concat();
-    let deletions = parts.all.iter().map(|part| &part.value).enumerate().filter(|(_, patch)| {
-        let is_named = patch["metadata"]["name"].as_str().is_some_and(|name| names.contains(&Some(name)));
-        patch["$patch"] == "delete" && patch["kind"] == new.kind && is_named
-    });
-    let nearest =
-        deletions.max_by_key(|(_, patch)| patch["metadata"]["namespace"].as_str() == new.id.namespace.as_deref());
-    nearest.map(|(at, _)| at)
+    let mut names = vec![&*new.id.name];
+    names.extend(written_name(parts, new));
+    let generator_names: Vec<&str> = names.iter().filter_map(|name| without_hash(name)).collect();
+    names.extend(generator_names);
+
+    let mut in_its_namespace = None;
+    let mut in_any_namespace = None;
+    for (position, part) in parts.all.iter().enumerate() {
+        let metadata = &part.value["metadata"];
+        let has_its_name = metadata["name"].as_str().is_some_and(|name| names.contains(&name));
+        if part.value["$patch"] != "delete" || part.value["kind"] != new.kind || !has_its_name {
+            continue;
+        }
+
+        in_any_namespace = Some(position);
+        if metadata["namespace"].as_str() == new.id.namespace.as_deref() {
+            in_its_namespace = Some(position);
+        }
+    }
+    in_its_namespace.or(in_any_namespace)
 }
 
 /// The name without the prefix and suffix of the overlay, if it has them.
@@ -141,18 +152,10 @@ fn written_name<'n>(parts: &Parts<'_>, new: &'n Missing<'_>) -> Option<&'n str> 
 
 fn add_file(inputs: &Inputs<'_>, parts: &mut Parts<'_>, new: &Missing<'_>) -> Result<(), Refusal> {
     let overlay = parts.overlay;
-    // A document that the overlay deletes or renames can still be the source of the live object.
-    let hides_values = |text: &str| has_variable(text) || is_encrypted(text);
-    let is_source = |document: &Value| {
-        let name = document["metadata"]["name"].as_str().unwrap_or_default();
-        let is_named = can_name(name, new) || new.id.name.contains(name);
-        let is_rendered = overlay.objects.keys().any(|identity| &*identity.kind == new.kind && &*identity.name == name);
-        document["kind"] == new.kind
-            && (name == &*new.id.name || (is_named && !is_rendered))
-            && variables::any_text(document, &hides_values)
-    };
     let mut files = overlay.own.files.iter().filter(|file| overlay.text(file).is_some_and(hides_values));
-    if let Some(file) = files.find(|file| overlay.documents(file).iter().any(is_source)) {
+    if let Some(file) =
+        files.find(|file| overlay.documents(file).iter().any(|document| may_fill(document, overlay, new)))
+    {
         return Err(new.refuse(format!("it can have substituted or decrypted values of {file}; add it by hand")));
     }
 
@@ -169,4 +172,25 @@ fn add_file(inputs: &Inputs<'_>, parts: &mut Parts<'_>, new: &Missing<'_>) -> Re
     let entry = file.below(overlay.directory()).into();
     let added = parts.add(file, value, "resources", entry);
     added.map(drop).ok_or_else(|| new.refuse("the kustomization cannot be edited; add the object by hand"))
+}
+
+fn hides_values(text: &str) -> bool {
+    has_variable(text) || is_encrypted(text)
+}
+
+/// Whether the live object can have substituted or decrypted values of this document. A document that the overlay deletes
+/// or renames can still be its source.
+fn may_fill(document: &Value, overlay: &Overlay, new: &Missing<'_>) -> bool {
+    if document["kind"] != new.kind || !variables::any_text(document, &hides_values) {
+        return false;
+    }
+    let name = document["metadata"]["name"].as_str().unwrap_or_default();
+    if name == &*new.id.name {
+        return true;
+    }
+
+    let has_similar_name = can_name(name, new) || new.id.name.contains(name);
+    let is_another_object =
+        overlay.objects.keys().any(|identity| &*identity.kind == new.kind && &*identity.name == name);
+    has_similar_name && !is_another_object
 }

@@ -35,30 +35,58 @@ fn test_items_on_path(operations: &mut Vec<Value>, rendered: &Value, field: &Dif
         at = at.then(step.clone());
         let (Some(list), Some(item)) = (list, at.find(rendered)) else { continue };
 
-        let is_unique = |path: &FieldPath| list.iter().filter(|other| path.find(other) == path.find(item)).count() == 1;
-        if merge_key(item).is_some_and(|key| is_unique(&FieldPath::default().key(key))) {
+        if merge_key(item).is_some_and(|key| is_unique(list, item, &FieldPath::default().key(key))) {
             add_test(operations, &at, item);
             continue;
         }
 
-        // Any other item is recognized by the value that changes, and by a second value. If possible, that is a value
-        // that no other item has.
-        let full_path = |path: &FieldPath| path.steps().iter().fold(at.clone(), |at, step| at.then(step.clone()));
-        let mut other_scalars = scalars(FieldPath::default(), item);
-        other_scalars.retain(|(path, _)| !full_path(path).steps().starts_with(field.path.steps()));
-        let identifying_scalar = other_scalars.iter().find(|(path, _)| is_unique(path)).or(other_scalars.first());
-        if let Some((path, value)) = identifying_scalar {
-            add_test(operations, &full_path(path), value);
+        // Any other item is recognized by the value that changes, and by a second value.
+        let second_value = second_value(list, item, &at, &field.path);
+        if let Some((path, value)) = &second_value {
+            add_test(operations, path, value);
         }
 
         match old {
             Some(old) if !old.is_array() => add_test(operations, &field.path, old),
-            _ if identifying_scalar.is_none() => add_test(operations, &at, item),
+            _ if second_value.is_none() => add_test(operations, &at, item),
             _ => {}
         }
     }
 }
 
+/// A scalar of the item at `item_path`, with its whole path, that is not part of the `changed` field. If possible, no other
+/// item of the list has it.
+fn second_value<'v>(
+    list: &[Value],
+    item: &'v Value,
+    item_path: &FieldPath,
+    changed: &FieldPath,
+) -> Option<(FieldPath, &'v Value)> {
+    let mut first = None;
+    for (path_in_item, value) in scalars(FieldPath::default(), item) {
+        let mut path = item_path.clone();
+        for step in path_in_item.steps() {
+            path = path.then(step.clone());
+        }
+        if path.steps().starts_with(changed.steps()) {
+            continue;
+        }
+
+        if is_unique(list, item, &path_in_item) {
+            return Some((path, value));
+        }
+        first.get_or_insert((path, value));
+    }
+    first
+}
+
+/// Whether no other item of the list has the value that `item` has at this path.
+fn is_unique(list: &[Value], item: &Value, path_in_item: &FieldPath) -> bool {
+    let value = path_in_item.find(item);
+    list.iter().filter(|other| path_in_item.find(other) == value).count() == 1
+}
+
+/// All scalars in the value at `at`, with their paths.
 fn scalars(at: FieldPath, value: &Value) -> Vec<(FieldPath, &Value)> {
     match value {
         Value::Object(map) => {

@@ -13,13 +13,14 @@ use serde_json::json;
 use crate::installation::chart::{installed::helm, stage::Rendered};
 
 /// Exit code and output of `nsclass rbac-check`.
-async fn check(kubeconfig: &Path, arguments: &[&str]) -> Result<(i32, String)> {
+async fn rbac_check(kubeconfig: &Path, arguments: &[&str]) -> Result<(i32, String)> {
     let program =
         Program::named("nsclass").arg("rbac-check").args(arguments).env("KUBECONFIG", kubeconfig).start().await?;
     let status = program.wait(GENEROUS).await?;
     let code = status.code().context("killed")?;
     ensure!(code != 2, "{}", program.stderr()?);
-    // What a pipe hides is on standard error too.
+
+    // The roles go into a pipe, so each wide right in them must have a warning on standard error.
     let (roles, stderr) = (program.stdout()?, program.stderr()?);
     ensure!(
         usize::from(roles.contains("- escalate")) == stderr.matches("can become cluster admin").count(),
@@ -60,9 +61,9 @@ async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
     let file = file.to_str().context("a path")?;
 
     // The first call may have to build the program.
-    check(&admin, &["-f", file]).await?;
+    rbac_check(&admin, &["-f", file]).await?;
     let said = eventually("the permissions of the chart take effect", async || {
-        let (code, said) = check(&admin, &["-f", file]).await?;
+        let (code, said) = rbac_check(&admin, &["-f", file]).await?;
         ensure!(code == 1 && !said.contains("delete configmaps"), "{code}: {said}");
         Ok(said)
     });
@@ -77,16 +78,30 @@ async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
     ");
     cp.apply_yaml(&said).await?;
     eventually("no permission is missing", async || {
-        let (code, again) = check(&admin, &["-f", file]).await?;
+        let (code, again) = rbac_check(&admin, &["-f", file]).await?;
         ensure!(code == 0 && again.starts_with("# class team: no permissions are missing\n---\n"), "{code}: {again}");
         ensure!(again.split_once("---").map(|it| it.1) == said.split_once("---").map(|it| it.1), "{again}");
         Ok(())
     })
     .await?;
 
-    // The next version has other items and a selector. The objects of the first one must still be deleted.
-    let next = dir.path().join("next.yaml");
-    let (head, _) = CLASS.split_once("  resources:").context("no items")?;
+    the_next_version_keeps_the_rights_of_the_first(&cp, &admin, file).await?;
+    a_kind_that_is_not_served_is_named(&cp, &admin, dir.path()).await?;
+    another_account_is_checked_and_a_mistyped_one_is_refused(&admin, file).await?;
+    the_plan_knows_which_roles_the_controller_may_bind(&cp, &admin, file).await?;
+    the_plan_asks_the_same(&cp, &admin, file).await?;
+    recorded_objects_of_a_deleted_class_need_rights(&cp, &admin).await
+}
+
+/// [`CLASS`] up to the first line of its spec.
+fn head_of_class() -> Result<&'static str> {
+    Ok(CLASS.split_once("  resources:").context("no items")?.0)
+}
+
+/// The next version has other items and a selector. The objects of the version in `file` must still be deleted.
+async fn the_next_version_keeps_the_rights_of_the_first(cp: &ControlPlane, admin: &Path, file: &str) -> Result<()> {
+    let next = Path::new(file).with_file_name("next.yaml");
+    let head = head_of_class()?;
     fs::write(
         &next,
         format!(
@@ -94,7 +109,7 @@ async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
         ),
     )?;
     let next = next.to_str().context("a path")?;
-    let (code, more) = check(&admin, &["-f", next]).await?;
+    let (code, more) = rbac_check(admin, &["-f", next]).await?;
     ensure!(
         code == 1 && more.contains("cannot use namespaceclasses.nsclass.io/team, which is needed for spec.name"),
         "{more}"
@@ -102,54 +117,70 @@ async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
     cp.apply_yaml(&more).await?;
     eventually("both versions have their permissions", async || {
         for version in [next, file] {
-            let (code, said) = check(&admin, &["-f", version]).await?;
+            let (code, said) = rbac_check(admin, &["-f", version]).await?;
             ensure!(code == 0, "{said}");
         }
         Ok(())
     })
-    .await?;
+    .await
+}
 
-    // The classes of the cluster, and a kind that is not served.
-    let world = World::new(&cp, "c49");
+async fn a_kind_that_is_not_served_is_named(cp: &ControlPlane, admin: &Path, dir: &Path) -> Result<()> {
+    // Without a file, the classes of the cluster are checked.
+    let world = World::new(cp, "c49");
     let widget = json!({ "apiVersion": "example.com/v1", "kind": "Widget", "metadata": { "name": "w" } });
     world.class("odd", json!({ "resources": [widget] })).await?;
-    let (code, said) = check(&admin, &[]).await?;
+    let (code, said) = rbac_check(admin, &[]).await?;
     ensure!(code == 1 && said.contains("the kind example.com/Widget is unknown"), "{code}: {said}");
-    let above = dir.path().join("above.yaml");
+
+    let above = dir.join("above.yaml");
+    let head = head_of_class()?;
     fs::write(&above, format!("{head}  includes: [{}]", world.name("odd")))?;
-    let (code, said) = check(&admin, &["-f", above.to_str().context("a path")?]).await?;
+    let (code, said) = rbac_check(admin, &["-f", above.to_str().context("a path")?]).await?;
     ensure!(code == 1 && said.contains("the kind example.com/Widget is unknown"), "an included class counts: {said}");
-    // Another account has no permissions.
-    let (code, said) = check(&admin, &["-f", file, "--service-account", "default/default"]).await?;
+    Ok(())
+}
+
+async fn another_account_is_checked_and_a_mistyped_one_is_refused(admin: &Path, file: &str) -> Result<()> {
+    let (code, said) = rbac_check(admin, &["-f", file, "--service-account", "default/default"]).await?;
     ensure!(code == 1 && said.contains("delete configmaps"), "{code}: {said}");
+
     // A mistyped account must not take the controller's place in the binding for the source of the copy.
     let mistyped = ["rbac-check", "-f", file, "--service-account", "nsclass-sytem/nsclass-controller"];
-    let program = Program::named("nsclass").args(mistyped).env("KUBECONFIG", &admin).start().await?;
+    let program = Program::named("nsclass").args(mistyped).env("KUBECONFIG", admin).start().await?;
     let (code, said) = (program.wait(GENEROUS).await?.code(), program.stderr()?);
     ensure!(code == Some(2) && said.contains("is for nsclass-system/nsclass-controller"), "{code:?}: {said}");
     ensure!(program.stdout()?.is_empty());
-    fs::write(file, CLASS.replace("name: edit", "name: admn"))?;
-    missing_roles_and_recorded_objects_count(&cp, &admin, file).await
+    Ok(())
 }
 
-/// `file` has a class with the role `admn`.
-async fn missing_roles_and_recorded_objects_count(cp: &ControlPlane, admin: &Path, file: &str) -> Result<()> {
+async fn the_plan_knows_which_roles_the_controller_may_bind(cp: &ControlPlane, admin: &Path, file: &str) -> Result<()> {
+    struct Case {
+        name: &'static str,
+        role: &'static str,
+        is_blocked: bool,
+    }
+    fs::write(file, CLASS.replace("name: edit", "name: admn"))?;
     let program = Program::named("nsclass").args(["rbac-check", "-f", file]).env("KUBECONFIG", admin).start().await?;
     program.wait(GENEROUS).await?;
     says(&program.stderr()?, &["ClusterRole \"admn\" does not exist"])?;
 
     let namespace = "{ apiVersion: v1, kind: Namespace, metadata: { name: pay, labels: { nsclass.io/name: team } } }";
     cp.apply_yaml(namespace).await?;
-    for (role, is_blocked) in [("name: edit", false), ("name: view", true)] {
-        fs::write(file, CLASS.replace("name: edit", role))?;
+    for Case { name, role, is_blocked } in [
+        Case { name: "the printed role lets the controller bind edit", role: "edit", is_blocked: false },
+        Case { name: "a role that the controller may not bind blocks the plan", role: "view", is_blocked: true },
+    ] {
+        fs::write(file, CLASS.replace("name: edit", &format!("name: {role}")))?;
         let plan =
             Program::named("nsclass").args(["plan", "--check", "-f", file]).env("KUBECONFIG", admin).start().await?;
         ensure!(plan.wait(GENEROUS).await?.code() == Some(1), "{}", plan.stderr()?);
-        ensure!(plan.stdout()?.contains("the controller may not bind") == is_blocked, "{}", plan.stdout()?);
+        ensure!(plan.stdout()?.contains("the controller may not bind") == is_blocked, "{name}: {}", plan.stdout()?);
     }
+    Ok(())
+}
 
-    the_plan_asks_the_same(cp, admin, file).await?;
-
+async fn recorded_objects_of_a_deleted_class_need_rights(cp: &ControlPlane, admin: &Path) -> Result<()> {
     let binding = json!({
         "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClassBinding", "metadata": { "name": "pay" },
         "spec": { "namespaceName": "pay", "className": "pruned", "instance": "default" },
@@ -160,7 +191,7 @@ async fn missing_roles_and_recorded_objects_count(cp: &ControlPlane, admin: &Pat
         "class pruned: the controller cannot get, list, watch, patch, delete podtemplates",
         "nsclass-default-class-pruned",
     ];
-    says(&check(admin, &[]).await?.1, &words)
+    says(&rbac_check(admin, &[]).await?.1, &words)
 }
 
 #[tokio::test]
@@ -177,12 +208,12 @@ async fn c49_without_a_cluster_the_charts_roles_are_checked() -> Result<()> {
     };
     let (class, nowhere) = (write("class.yaml", CLASS)?, dir.path().join("no-kubeconfig"));
     let few = write("few.yaml", &roles(&[])?)?;
-    let (code, said) = check(&nowhere, &["-f", &class, "--roles", &few]).await?;
+    let (code, said) = rbac_check(&nowhere, &["-f", &class, "--roles", &few]).await?;
     ensure!(code == 1 && said.contains("cannot get, list, watch, create, patch, delete configmaps"), "{code}: {said}");
     // What it prints is enough.
-    ensure!(check(&nowhere, &["-f", &class, "--roles", &few, "--for-apply"]).await?.0 == 0);
+    ensure!(rbac_check(&nowhere, &["-f", &class, "--roles", &few, "--for-apply"]).await?.0 == 0);
     let all = write("all.yaml", &said)?;
-    let (code, said) = check(&nowhere, &["-f", &class, "--roles", &all]).await?;
+    let (code, said) = rbac_check(&nowhere, &["-f", &class, "--roles", &all]).await?;
     ensure!(code == 0, "{code}: {said}");
     Ok(())
 }
@@ -219,7 +250,7 @@ async fn the_plan_asks_the_same(cp: &ControlPlane, admin: &Path, file: &str) -> 
         &["Passed, if the controller has the new rights: blocked", &remedy],
     )?;
 
-    let (_, roles) = check(admin, &["-f", file]).await?;
+    let (_, roles) = rbac_check(admin, &["-f", file]).await?;
     fs::write(file, format!("---\n{class}\n{roles}"))?;
     plan(admin).exits_with(0).await?;
     says(&plain_plan(admin).exits_with(0).await?, &["Passed: blocked"])?;

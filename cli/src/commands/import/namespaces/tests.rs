@@ -79,33 +79,81 @@ fn import_sharing(objects: &[Value], names: &[&str]) -> Imported {
     Imported { class: import.class.text, object: import.class.object, patches, report: json!(report), text }
 }
 
-/// Twelve teams. Two of them have names that also occur in the objects by chance.
+/// The namespace of a team, with a quota, a role binding and a network policy.
+struct Team {
+    name: &'static str,
+    cpu: Value,
+    /// Beside the group `on-call`, which is admin everywhere.
+    admins: Vec<&'static str>,
+    has_network_policy: bool,
+    has_deployer: bool,
+}
+
+fn team(name: &'static str, admins: &[&'static str]) -> Team {
+    Team { name, cpu: json!("1000m"), admins: admins.to_vec(), has_network_policy: true, has_deployer: false }
+}
+
+impl Team {
+    fn with_cpu(self, cpu: Value) -> Self {
+        Self { cpu, ..self }
+    }
+
+    fn without_network_policy(self) -> Self {
+        Self { has_network_policy: false, ..self }
+    }
+
+    fn with_deployer(self) -> Self {
+        Self { has_deployer: true, ..self }
+    }
+
+    fn objects(self) -> Vec<Value> {
+        let name = self.name;
+        let admins = [&self.admins[..], &["Group on-call"]].concat();
+        let mut objects = vec![
+            namespace(name, &json!({})),
+            quota(name, &self.cpu),
+            binding(name, &format!("{name}-admin"), "admin", &admins),
+        ];
+        if self.has_network_policy {
+            objects.push(policy(name, "allow-ingress", "ingress"));
+        }
+        if self.has_deployer {
+            objects.push(binding(name, "deployer", "edit", &["ServiceAccount ci"]));
+        }
+
+        // Kubernetes and other controllers make these, so they are not imported.
+        objects.push(object("v1", "ServiceAccount", name, "default", json!({})));
+        objects.push(object(
+            "v1",
+            "Role",
+            name,
+            "owned",
+            json!({ "metadata": { "ownerReferences": [{ "uid": "1" }] } }),
+        ));
+        objects
+    }
+}
+
 fn teams() -> Vec<Value> {
-    let names = ["admin", "ingress"].map(str::to_owned).into_iter().chain((2..12).map(|index| format!("t{index}")));
+    let teams = [
+        // The names of these two also occur in the objects, by chance.
+        team("admin", &["Group team-0"]).with_cpu(json!(1)),
+        team("ingress", &["Group team-1"]).with_cpu(json!("4")),
+        team("t2", &["Group team-2"]),
+        team("t3", &["Group z", "Group cn=a,ou=b", "User ann"]),
+        team("t4", &["Group system:authenticated"]),
+        team("t5", &["Group team-5"]).without_network_policy(),
+        team("t6", &["Group team-6"]),
+        team("t7", &["Group team-7"]),
+        team("t8", &["Group team-8"]),
+        team("t9", &["Group team-9"]).with_deployer(),
+        team("t10", &["Group team-10"]).with_deployer(),
+        team("t11", &["Group team-11"]).with_deployer(),
+    ];
     let mut all =
         vec![namespace("kube-system", &json!({})), namespace("moved", &json!({ "nsclass.io/name": "other" }))];
-    for (index, name) in names.enumerate() {
-        let team = format!("Group team-{index}");
-        let subjects = match index {
-            3 => vec!["Group z", "Group cn=a,ou=b", "User ann", "Group on-call"],
-            4 => vec!["Group system:authenticated", "Group on-call"],
-            _ => vec![&team, "Group on-call"],
-        };
-        let cpu = [json!(1), json!("4")].get(index).cloned().unwrap_or(json!("1000m"));
-        all.extend([
-            namespace(&name, &json!({})),
-            quota(&name, &cpu),
-            binding(&name, &format!("{name}-admin"), "admin", &subjects),
-        ]);
-        if index != 5 {
-            all.push(policy(&name, "allow-ingress", "ingress"));
-        }
-        if index > 8 {
-            all.push(binding(&name, "deployer", "edit", &["ServiceAccount ci"]));
-        }
-        all.push(object("v1", "ServiceAccount", &name, "default", json!({})));
-        all.push(object("v1", "Role", &name, "owned", json!({ "metadata": { "ownerReferences": [{ "uid": "1" }] } })));
-    }
+    all.extend(teams.into_iter().flat_map(Team::objects));
+
     all.push(policy("t2", "rare", "shop"));
     all.push(object("projectcalico.org/v3", "NetworkPolicy", "t5", "allow-ingress", json!({ "spec": {} })));
     // The files do not say which of the two quotas counts.
@@ -214,11 +262,25 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
 
 #[test]
 fn c93_labels_and_annotations_are_reproduced_like_other_fields() {
-    // No value becomes the default: not one that a single namespace has, and none of a ServiceAccount.
-    for (version, kind, roles) in [
-        ("v1", "ServiceAccount", ["arn-97", "arn-98", "arn-99", "arn-100"]),
-        ("v1", "ServiceAccount", ["arn-97", "arn-97", "arn-99", "arn-100"]),
-        ("rbac.authorization.k8s.io/v1", "Role", ["arn-97", "arn-98", "arn-99", "arn-100"]),
+    struct Case {
+        name: &'static str,
+        version: &'static str,
+        kind: &'static str,
+        /// The annotation `role` in the namespaces a to d.
+        roles: [&'static str; 4],
+    }
+    let all_differ = ["arn-97", "arn-98", "arn-99", "arn-100"];
+    let two_agree = ["arn-97", "arn-97", "arn-99", "arn-100"];
+
+    for Case { name: case, version, kind, roles } in [
+        Case { name: "a value of one account is no default", version: "v1", kind: "ServiceAccount", roles: all_differ },
+        Case { name: "a value of two accounts is no default", version: "v1", kind: "ServiceAccount", roles: two_agree },
+        Case {
+            name: "a value of one role is no default",
+            version: "rbac.authorization.k8s.io/v1",
+            kind: "Role",
+            roles: all_differ,
+        },
     ] {
         let mut all = Vec::new();
         for (name, role) in ["a", "b", "c", "d"].into_iter().zip(roles) {
@@ -231,22 +293,40 @@ fn c93_labels_and_annotations_are_reproduced_like_other_fields() {
         let values = |name: &str| {
             patches[name]["metadata"]["annotations"].as_object().unwrap().values().cloned().collect::<Value>()
         };
-        assert_eq!([values("a"), values("d")], [json!(["arn-97"]), json!([format!("{kind}/app")])]);
+        assert_eq!([values("a"), values("d")], [json!(["arn-97"]), json!([format!("{kind}/app")])], "{case}");
     }
 }
 
 #[test]
 fn c93_a_patch_repeats_what_a_client_side_apply_can_have_set() {
+    struct Case {
+        name: &'static str,
+        uid: Value,
+        annotations: Value,
+        expected: Value,
+    }
     let last = "kubectl.kubernetes.io/last-applied-configuration";
     let applied = namespace("a", &json!({ "enforce": "old" })).to_string();
-    for (uid, annotations, expected) in [
-        (
-            json!("1"),
-            json!({ last: applied }),
-            json!({ "labels": { "enforce": "new" }, "annotations": { last: applied } }),
-        ),
-        (json!("1"), json!({ "owner": "ann" }), Value::Null),
-        (Value::Null, json!({}), json!({ "labels": { "enforce": "new", "other": "x" } })),
+
+    for Case { name, uid, annotations, expected } in [
+        Case {
+            name: "a live namespace repeats the keys of its last apply",
+            uid: json!("1"),
+            annotations: json!({ last: applied }),
+            expected: json!({ "labels": { "enforce": "new" }, "annotations": { last: applied } }),
+        },
+        Case {
+            name: "a live namespace without such an apply repeats nothing",
+            uid: json!("1"),
+            annotations: json!({ "owner": "ann" }),
+            expected: Value::Null,
+        },
+        Case {
+            name: "a manifest repeats all its keys",
+            uid: Value::Null,
+            annotations: json!({}),
+            expected: json!({ "labels": { "enforce": "new", "other": "x" } }),
+        },
     ] {
         let mut own = namespace("a", &json!({ "enforce": "new", "other": "x" }));
         own["metadata"]["uid"] = uid;
@@ -255,7 +335,7 @@ fn c93_a_patch_repeats_what_a_client_side_apply_can_have_set() {
         let platform = Platform::new(source, &Selector::default(), "team").unwrap();
         let mut patch = json!({});
         platform.keep_client_side(&platform.places[0], &mut patch);
-        assert_eq!(patch["metadata"], expected);
+        assert_eq!(patch["metadata"], expected, "{name}");
     }
 }
 

@@ -16,11 +16,14 @@ use nsclass_shared::{
     identity::{GroupKind, Gvk, ObjectIdentity, RBAC_GROUP},
 };
 
-use super::version::{History, Lookups, Target, Version};
+use super::version::{History, Version};
 use crate::{
     catalog::{Catalog, ClassFacts},
     live::role_binding::{is_role_binding, names, subjects},
-    namespace::input::observed::{ClassState, Rendering},
+    namespace::input::{
+        observed::{ClassState, Rendering},
+        target::{Lookups, Target},
+    },
     object::Desired,
 };
 

@@ -8,8 +8,15 @@ use nsclass_shared::{
     config::Settings,
 };
 
-use super::version::{History, Lookups, Target, Version};
-use crate::{catalog::Catalog, namespace::input::situation::edit::Undone, rollout::undo::UndoMark};
+use super::version::{History, Version};
+use crate::{
+    catalog::Catalog,
+    namespace::input::{
+        situation::edit::Undone,
+        target::{Lookups, Target},
+    },
+    rollout::undo::UndoMark,
+};
 
 /// The revision that the namespace has, if only undos lead from there to the one that is `due`.
 pub(super) fn revision<E>(

@@ -2,20 +2,15 @@
 //!
 //! It never has the message of a failure, which can quote a Secret or name another namespace.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
 use nsclass_shared::{
     api::{BindingStatus, conditions, get_condition},
-    class::rank::Rank,
-    names::{DRIFT_ANNOTATION, ITEM_CLASS_ANNOTATION},
     reason::Reason,
     text::first_few,
 };
 
-use crate::{
-    namespace::{input::situation::Situation, status::progress::Progress},
-    request::Step,
-};
+use crate::namespace::{input::situation::Situation, status::progress::Progress};
 
 impl Situation {
     /// The reason and the message of an event in the namespace, if a pass has changed why it is not ready, or has ended

@@ -11,7 +11,7 @@ use crate::{
     catalog::Catalog,
     namespace::input::{
         observed::Observed,
-        version::{Lookups, Target},
+        target::{Lookups, Target},
     },
 };
 
