@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use nsclass_reconcile::{
-    namespace::{Basis, Cluster, Confirmation, Situation, Trial},
+    namespace::{Basis, Cluster, Confirmation, Trial},
     object::{Desired, Refusal},
     request::{Cause, Outcome, Step},
 };

@@ -8,7 +8,7 @@ mod choice;
 use std::sync::Arc;
 
 use super::target::{Lookups, Target};
-use kube::{ResourceExt, core::DynamicObject};
+use kube::core::DynamicObject;
 use nsclass_shared::{
     api::{OnDelete, Revision},
     class::{
@@ -19,7 +19,7 @@ use nsclass_shared::{
     },
     config::Settings,
     identity::{Gvk, ObjectIdentity},
-    kinds::{Kinds, Scope},
+    kinds::Scope,
     text::first_few,
 };
 

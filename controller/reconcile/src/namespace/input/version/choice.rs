@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kube::{ResourceExt, core::DynamicObject};
+use kube::core::DynamicObject;
 use nsclass_shared::{
     api::{ClassStatus, Revision},
     class::CompiledClass,

@@ -11,7 +11,7 @@ use nsclass_shared::{
 
 use super::{RuntimeFacts, Wanted, suspension};
 use crate::{
-    catalog::{Catalog, Successor, is_deselected, successor},
+    catalog::{Successor, is_deselected, successor},
     namespace::input::{
         exceptions::without_exceptions,
         observed::{ClassState, NamespaceFacts, NamespaceState, Observed, Rendering, Waiting, allows_removals},
