@@ -6,6 +6,8 @@
 //!
 //! If a tool applies classes from Git, the tool is the author. Restrict who can merge into that repository.
 
+mod shared_answers;
+
 use std::time::Duration;
 
 use futures::{StreamExt, TryStreamExt, stream};
@@ -27,10 +29,11 @@ use nsclass_writeback::spec::{
     access::{Question, VERBS},
     fault::Fault,
 };
-use serde_json::value::RawValue;
+use serde_json::{json, value::RawValue};
 use tokio::time::timeout;
 
 use crate::failure::Failure;
+use shared_answers::SharedAnswers;
 
 /// The deadline for all reviews of one request. The API server waits three seconds for the response.
 const DEADLINE: Duration = Duration::from_secs(2);
@@ -45,13 +48,19 @@ pub struct Authors {
     reviews: Api<SubjectAccessReview>,
     resource_of: Box<ResourceOf>,
     deadline: Duration,
+    about_controller: SharedAnswers,
 }
 
 impl Authors {
     /// The client must be allowed to create `SubjectAccessReviews`.
     pub(crate) fn new(client: Client, resource_of: impl Fn(&Gvk) -> Option<String> + Send + Sync + 'static) -> Self {
         let resource_of = move |gvk: &Gvk| unlisted_resource(gvk).or_else(|| resource_of(gvk));
-        Self { reviews: Api::all(client), resource_of: Box::new(resource_of), deadline: DEADLINE }
+        Self {
+            reviews: Api::all(client),
+            resource_of: Box::new(resource_of),
+            deadline: DEADLINE,
+            about_controller: SharedAnswers::default(),
+        }
     }
 
     /// A finding for each needed permission that the author does not have.
@@ -60,12 +69,20 @@ impl Authors {
     /// When a review fails or takes too long, so that the result is unknown (A13).
     pub(crate) async fn check(&self, author: Option<&RawValue>, needed: Vec<Needed>) -> Result<Vec<Finding>, Failure> {
         let author = parse_user(author)?;
-        let asked =
-            stream::iter(needed.into_iter().map(|needed| self.ask(&author, needed.right.verb.as_str(), needed)));
-        let lacking: Vec<Option<Missing>> =
-            self.with_deadline(asked.buffered(MAX_CONCURRENT_REVIEWS).try_collect()).await?;
-        let lacking: Vec<Missing> = lacking.into_iter().flatten().collect();
+        let lacking = self.with_deadline(self.lacking(&author, needed)).await?;
         Ok(missing(author.username.as_deref().unwrap_or_default(), &lacking))
+    }
+
+    /// These answers decide about a write, so each request gets its own.
+    async fn lacking(&self, author: &UserInfo, needed: Vec<Needed>) -> Result<Vec<Missing>, Failure> {
+        // Most authors are cluster admins, and one review answers all questions about them.
+        if needed.len() > 1 && self.is_allowed(review_of(author, everything())).await? {
+            return Ok(Vec::new());
+        }
+
+        let asked = stream::iter(needed.into_iter().map(|needed| self.ask(author, needed)));
+        let lacking: Vec<Option<Missing>> = asked.buffered(MAX_CONCURRENT_REVIEWS).try_collect().await?;
+        Ok(lacking.into_iter().flatten().collect())
     }
 
     /// A warning about the first needed permission that the controller's service account lacks (admission.md A27).
@@ -88,7 +105,7 @@ impl Authors {
 
         let lacking = async {
             // The caller guesses the account's name. The real controller always has the verb `manage`.
-            let is_controller = self.is_allowed(spec).await.ok()?;
+            let is_controller = self.controller_may(spec).await.ok()?;
             if !is_controller {
                 return None;
             }
@@ -162,51 +179,72 @@ impl Authors {
         let Object::Kind { gvk, .. } = &needed.right.object else { return Ok(None) };
         let resource = (self.resource_of)(gvk).unwrap_or_default();
         for verb in needed.right.verb.for_controller(&gvk.group, &resource) {
-            if let Some(missing) = self.ask(account, verb, needed.clone()).await? {
-                return Ok(Some(missing));
+            let is_allowed = self.controller_may(review_of(account, self.attributes(verb, &needed))).await?;
+            if !is_allowed {
+                return Ok(Some(self.as_missing(needed)));
             }
         }
         Ok(None)
     }
 
     /// Checks one permission. Returns the permission if the author does not have it.
-    async fn ask(&self, author: &UserInfo, verb: &str, needed: Needed) -> Result<Option<Missing>, Failure> {
-        let (group, resource, namespace, name) = match &needed.right.object {
-            Object::Everything => ("*", None, None, None),
-            Object::Kind { gvk, namespace, name } => {
-                (&*gvk.group, (self.resource_of)(gvk), namespace.clone(), name.clone())
-            }
-        };
-        // The resource of a kind that is not served yet is unknown, so the permission for the whole group is required.
-        let resource = resource.unwrap_or_else(|| "*".to_owned());
-        let qualified_resource = if group.is_empty() { resource.clone() } else { format!("{resource}.{group}") };
+    async fn ask(&self, author: &UserInfo, needed: Needed) -> Result<Option<Missing>, Failure> {
+        let is_allowed =
+            self.is_allowed(review_of(author, self.attributes(needed.right.verb.as_str(), &needed))).await?;
+        Ok(if is_allowed { None } else { Some(self.as_missing(needed)) })
+    }
 
-        let attributes = ResourceAttributes {
-            group: Some(group.to_owned()),
-            version: Some("*".to_owned()),
-            resource: Some(resource),
-            namespace,
-            name,
-            verb: Some(verb.to_owned()),
-            ..ResourceAttributes::default()
-        };
-        let spec = review_of(author, attributes);
-        if self.is_allowed(spec).await? {
-            return Ok(None);
+    fn attributes(&self, verb: &str, needed: &Needed) -> ResourceAttributes {
+        let on_everything = ResourceAttributes { verb: Some(verb.to_owned()), ..everything() };
+        let Object::Kind { gvk, namespace, name } = &needed.right.object else { return on_everything };
+        ResourceAttributes {
+            group: Some(gvk.group.clone()),
+            // The resource of a kind that is not served yet is unknown, so the permission for the whole group is required.
+            resource: (self.resource_of)(gvk).or(on_everything.resource),
+            namespace: namespace.clone(),
+            name: name.clone(),
+            ..on_everything
         }
-        Ok(Some(Missing { needed, resource: qualified_resource }))
     }
 
-    /// Sends one review to the API server.
-    async fn is_allowed(&self, spec: SubjectAccessReviewSpec) -> Result<bool, Failure> {
-        let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
-        let answer = self.reviews.create(&PostParams::default(), &review).await;
-        let answer = answer.map_err(|error| Failure::ApiServer(format!("SubjectAccessReview: {error}")))?;
-        let status = answer
-            .status
-            .ok_or_else(|| Failure::ApiServer("SubjectAccessReview: the response has no status".to_owned()))?;
-        Ok(status.allowed)
+    fn as_missing(&self, needed: Needed) -> Missing {
+        let ResourceAttributes { group, resource, .. } = self.attributes("", &needed);
+        let resource = resource.unwrap_or_default();
+        let resource = match group.as_deref() {
+            None | Some("") => resource,
+            Some(group) => format!("{resource}.{group}"),
+        };
+        Missing { needed, resource }
     }
+
+    async fn is_allowed(&self, spec: SubjectAccessReviewSpec) -> Result<bool, Failure> {
+        review(&self.reviews, spec).await
+    }
+
+    /// Such an answer only gives a warning, so requests share it.
+    async fn controller_may(&self, spec: SubjectAccessReviewSpec) -> Result<bool, Failure> {
+        let question = json!(spec).to_string();
+        let reviews = self.reviews.clone();
+        let answer = self.about_controller.get(question, async move { review(&reviews, spec).await.ok() });
+        answer.await.ok_or_else(|| Failure::ApiServer("a review of the controller has failed".to_owned()))
+    }
+}
+
+/// Sends one review to the API server.
+async fn review(reviews: &Api<SubjectAccessReview>, spec: SubjectAccessReviewSpec) -> Result<bool, Failure> {
+    let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
+    let answer = reviews.create(&PostParams::default(), &review).await;
+    let answer = answer.map_err(|error| Failure::ApiServer(format!("SubjectAccessReview: {error}")))?;
+    let status = answer
+        .status
+        .ok_or_else(|| Failure::ApiServer("SubjectAccessReview: the response has no status".to_owned()))?;
+    Ok(status.allowed)
+}
+
+/// Every verb on every resource, in all namespaces.
+fn everything() -> ResourceAttributes {
+    let any = || Some("*".to_owned());
+    ResourceAttributes { group: any(), version: any(), resource: any(), verb: any(), ..ResourceAttributes::default() }
 }
 
 /// Parses the `userInfo` of an admission request.

@@ -79,7 +79,8 @@ fn grant() -> [Value; 2] {
 async fn a01_reviews_use_the_user_of_the_request_and_every_missing_permission_is_named() {
     let (authors, asked) = server(|spec| {
         let attributes = spec.resource_attributes.clone().unwrap_or_default();
-        verdict(attributes.verb.as_deref() != Some("bind") && attributes.resource.as_deref() != Some("configmaps"))
+        let is_denied = matches!(attributes.verb.as_deref(), Some("*" | "bind"));
+        verdict(!is_denied && attributes.resource.as_deref() != Some("configmaps"))
     });
     let findings = authors.check(Some(&user()), creating(&grant())).await.unwrap();
     insta::assert_snapshot!(sentences(&findings).replace(". spec", ".\nspec"), @r#"
@@ -87,13 +88,37 @@ async fn a01_reviews_use_the_user_of_the_request_and_every_missing_permission_is
     spec.resources[1] (rbac.authorization.k8s.io/v1/RoleBinding x): user "jane" cannot bind clusterroles.rbac.authorization.k8s.io/admin in all namespaces, which this change requires; ask a cluster admin to make the change, or to grant you a ClusterRole with this rule by a ClusterRoleBinding (apiGroups "rbac.authorization.k8s.io", resources clusterroles, resourceNames admin, verbs bind)
     "#);
     let asked = asked.lock().unwrap();
-    assert_eq!(asked.len(), 7);
+    assert_eq!(asked.len(), 8, "whether she may do everything, and each of seven permissions");
     for spec in asked.iter() {
         assert_eq!((spec.user.as_deref(), spec.uid.as_deref()), (Some("jane"), Some("u-1")));
         assert_eq!(spec.groups.as_deref(), Some(&["team".to_owned()][..]));
         assert!(spec.extra.as_ref().is_some_and(|extra| extra["scopes"] == ["a"]));
         assert_eq!(spec.resource_attributes.as_ref().and_then(|attributes| attributes.namespace.clone()), None);
     }
+}
+
+#[tokio::test]
+async fn a01_each_write_of_a_cluster_admin_costs_one_review() {
+    let (authors, asked) = server(|_| verdict(true));
+
+    for _ in 0..2 {
+        assert!(authors.check(Some(&user()), creating(&grant())).await.unwrap().is_empty());
+    }
+
+    let asked: Vec<_> = asked.lock().unwrap().iter().map(|spec| spec.resource_attributes.clone()).collect();
+    assert_eq!(asked, [Some(everything()), Some(everything())]);
+}
+
+#[tokio::test]
+async fn a27_writes_at_the_same_time_share_their_reviews_of_the_controller() {
+    let reviews_for = async |writes: usize| {
+        let (authors, asked) = server(|_| verdict(true));
+        let warnings = (0..writes).map(|_| authors.warn_of_controller("ops", "controller", creating(&grant())));
+        assert!(futures::future::join_all(warnings).await.iter().all(Option::is_none));
+        asked.lock().unwrap().len()
+    };
+
+    assert_eq!(reviews_for(50).await, reviews_for(1).await);
 }
 
 #[tokio::test]
@@ -122,7 +147,7 @@ async fn a13_a_failed_review_is_a_failure_and_not_a_denial() {
             let answer = answer.clone();
             let (mut authors, _) = server(move |spec| {
                 let verb = spec.resource_attributes.as_ref().and_then(|attributes| attributes.verb.as_deref());
-                if verb == Some("patch") { answer.clone() } else { verdict(others) }
+                if verb == Some("patch") { answer.clone() } else { verdict(others && verb != Some("*")) }
             });
             authors.deadline = Duration::from_millis(200);
             let failure = authors.check(Some(&user()), creating(&grant())).await.unwrap_err();
