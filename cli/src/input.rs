@@ -2,6 +2,7 @@
 
 mod documents;
 mod namespace;
+mod outline;
 pub(crate) mod schema;
 mod url;
 

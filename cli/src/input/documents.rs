@@ -4,12 +4,12 @@ use std::{
     collections::BTreeMap,
     fmt::Display,
     ops::Range,
-    sync::{Arc, LazyLock},
+    sync::{Arc, LazyLock, OnceLock},
 };
 
 use anyhow::{Result, anyhow, bail, ensure};
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
-use nsclass_manifests::yaml::{self, ErrorKind, File, Node, Reader, ValueErrorKind};
+use nsclass_manifests::yaml::{self, ErrorKind, Reader, ValueErrorKind};
 use nsclass_shared::{
     api::crds,
     class::{finding::Finding, missing, template::helm_block},
@@ -20,7 +20,7 @@ use nsclass_shared::{
 use serde::Deserialize;
 use serde_json::{Deserializer, Value, json};
 
-use super::schema::FieldError;
+use super::{outline::Outline, schema::FieldError};
 use crate::output::print_warning;
 
 /// How much larger than its text a file can become through aliases, in values and bytes.
@@ -44,6 +44,8 @@ struct DocumentText {
     lines_before: usize,
     bytes_before: usize,
     text: String,
+    /// Read when the first message needs it. `None` if our own parser refuses the text.
+    outline: OnceLock<Option<Outline>>,
 }
 
 /// Reads YAML documents, or JSON objects that follow each other.
@@ -61,8 +63,13 @@ pub(crate) fn parse(file: &str, text: &str) -> Result<Vec<Document>> {
         };
         let (part, after) = rest.split_at(length);
         let bytes_before = text.len() - rest.len();
-        let source =
-            Arc::new(DocumentText { file: file.to_owned(), lines_before, bytes_before, text: part.to_owned() });
+        let source = Arc::new(DocumentText {
+            file: file.to_owned(),
+            lines_before,
+            bytes_before,
+            text: part.to_owned(),
+            outline: OnceLock::new(),
+        });
 
         let values = match json {
             Some(object) => vec![object.value],
@@ -328,37 +335,23 @@ impl Document {
         if self.value["kind"] != "NamespaceClass" || paths.is_empty() {
             return Vec::new();
         }
-        let Ok(file) = yaml::parse(self.source.text.as_bytes()) else { return Vec::new() };
-        let Some(class) = self.node_in(&file) else { return Vec::new() };
+        let Some(class) = self.as_written() else { return Vec::new() };
 
         let mut warnings = Vec::new();
         for path in paths {
-            let Some(node) = class.at(&path) else { continue };
+            let Some(field) = class.at(path.iter().copied()) else { continue };
             let value = path.iter().fold(&self.value, |value, key| &value[key]);
-            let mut check = |node: &Node<'_>, value: &Value| {
-                if let Some(change) = changed_spelling(node, value) {
-                    let place = self.source.at(file.position(node.span.start).line);
-                    warnings.push(format!("{place}: {}: {change}", path.join(".")));
+            let mut check = |field: &Outline, value: &Value| {
+                if let Some(change) = changed_spelling(field, value) {
+                    warnings.push(format!("{}: {}: {change}", self.source.at(field.line), path.join(".")));
                 }
             };
-            if let Some(list) = node.as_sequence() {
-                for (index, item) in list.items.iter().enumerate() {
-                    check(&item.node, &value[index]);
-                }
-            } else {
-                check(node, value);
+            match field.items() {
+                Some(items) => items.iter().enumerate().for_each(|(index, item)| check(item, &value[index])),
+                None => check(field, value),
             }
         }
         warnings
-    }
-
-    /// The node of this object in its parsed source.
-    fn node_in<'n, 'a>(&self, file: &'n File<'a>) -> Option<&'n Node<'a>> {
-        let mut node = root(file)?;
-        for step in &self.steps_from_root {
-            node = child(node, step)?.node;
-        }
-        Some(node)
     }
 
     /// Puts file, line and class before an error in a field of this class.
@@ -376,17 +369,20 @@ impl Document {
         self.source.at(self.line_of(path).unwrap_or(1))
     }
 
-    /// Parses the source again, because only messages need positions. `None` if our own parser refuses the source.
+    /// `None` if our own parser refuses the source.
     fn line_of(&self, path: &str) -> Option<usize> {
-        let file = yaml::parse(self.source.text.as_bytes()).ok()?;
-        let mut node = root(&file)?;
-        let mut offset = node.span.start;
-        for step in self.steps_from_root.iter().map(String::as_str).chain(split_path(path)) {
-            let Some(found) = child(node, step) else { break };
-            node = found.node;
-            offset = found.offset;
+        let mut field = self.as_written()?;
+        for step in split_path(path) {
+            let Some(child) = field.child(step) else { break };
+            field = child;
         }
-        Some(file.position(offset).line)
+        Some(field.line)
+    }
+
+    /// This object in the outline of its source.
+    fn as_written(&self) -> Option<&Outline> {
+        let root = self.source.outline.get_or_init(|| Outline::of(&self.source.text)).as_ref()?;
+        root.at(self.steps_from_root.iter().map(String::as_str))
     }
 }
 
@@ -403,12 +399,12 @@ fn paths_of_values_and_inputs(spec: &Value) -> Vec<Vec<&str>> {
     paths
 }
 
-/// A warning if the node was read as a number or a boolean that is spelt differently, such as `yes` as `true`.
-fn changed_spelling(node: &Node<'_>, value: &Value) -> Option<String> {
+/// A warning if the field was read as a number or a boolean that is spelt differently, such as `yes` as `true`.
+fn changed_spelling(field: &Outline, value: &Value) -> Option<String> {
     if !value.is_number() && !value.is_boolean() {
         return None;
     }
-    let written = node.as_str()?;
+    let written = field.text()?;
     let read = value.to_string();
     if written == read {
         return None;
@@ -430,29 +426,6 @@ fn split_path(path: &str) -> Vec<&str> {
     }
     steps.retain(|step| !step.is_empty());
     steps
-}
-
-fn root<'n, 'a>(file: &'n File<'a>) -> Option<&'n Node<'a>> {
-    let document = file.documents.iter().find(|document| !document.is_empty())?;
-    Some(&document.root)
-}
-
-/// An element of a list, or a value in a map.
-struct Child<'n, 'a> {
-    node: &'n Node<'a>,
-    /// Where the element begins, or the key of the value.
-    offset: u32,
-}
-
-/// `step` is an index in a list, or a key in a map.
-fn child<'n, 'a>(node: &'n Node<'a>, step: &str) -> Option<Child<'n, 'a>> {
-    if let Some(sequence) = node.as_sequence() {
-        let index: usize = step.parse().ok()?;
-        let item = sequence.items.get(index)?;
-        return Some(Child { node: &item.node, offset: item.node.span.start });
-    }
-    let entry = node.as_mapping()?.entries.iter().find(|entry| entry.key.as_str() == Some(step))?;
-    Some(Child { node: &entry.value, offset: entry.key.span.start })
 }
 
 #[cfg(test)]
