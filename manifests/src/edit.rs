@@ -38,4 +38,5 @@ pub use document::{Edited, edit, new_file, remove_document};
 pub use item_name::{ITEM_KEYS, item_names};
 pub(crate) use matching::matching;
 pub use refused::{Reason, Refused};
+pub(crate) use resources::add_resources;
 pub use resources::{add_resource, remove_resource};

@@ -164,6 +164,7 @@ pub fn plan(
         }
     }
 
+    new_file::register_further(&inputs, &mut draft)?;
     for (path, puts) in puts {
         put::file(&inputs, &mut draft, &path, puts, &mut refused);
     }

@@ -1,6 +1,10 @@
 //! Adds and removes entries of a kustomization's `resources`. Nothing else in a kustomization is ever changed (F34,
 //! F35).
 
+use std::collections::HashSet;
+
+use serde_json::Value;
+
 use super::{
     document::{document, edit},
     extent::column,
@@ -9,7 +13,6 @@ use super::{
     verify::whole,
 };
 use crate::yaml::{File, Reader, Sequence, Style, parse};
-use serde_json::Value;
 
 /// Returns the kustomization with `entry` after the last entry of `resources`, in the same style. Entries that are
 /// commented out stay. A kustomization without `resources` gets that key.
@@ -25,29 +28,39 @@ pub fn add_resource(file: &File<'_>, entry: &str) -> Result<String, Refused> {
         return rewritten(file, &wanted);
     }
 
+    add_resources(file, &[entry])
+}
+
+/// Like [`add_resource`] for several entries, in a kustomization that has a list of `resources`.
+pub(crate) fn add_resources(file: &File<'_>, entries: &[&str]) -> Result<String, Refused> {
     let list = resources(file)?;
-    if list.items.iter().any(|item| item.node.as_str() == Some(entry)) {
-        return Err(whole(Reason::EntryExists(entry.to_owned())));
+    let listed: HashSet<&str> = list.items.iter().filter_map(|item| item.node.as_str()).collect();
+    if let Some(entry) = entries.iter().find(|entry| listed.contains(*entry)) {
+        return Err(whole(Reason::EntryExists((*entry).to_owned())));
     }
-    let Some(final_item) = list.items.last() else {
-        return edit_entries(file, |entries| entries.push(Value::from(entry)));
-    };
-    let style = final_item.node.as_scalar().map_or(Style::Plain, |scalar| scalar.style);
+    let append = |values: &mut Vec<Value>| values.extend(entries.iter().copied().map(Value::from));
+    let Some(final_item) = list.items.last() else { return edit_entries(file, append) };
+
     let text = file.text;
     let end = final_item.node.span.end as usize;
-    let edited = if list.flow {
-        let written = quote::string(entry, style, ScalarContext::Flow);
-        format!("{}, {written}{}", &text[..end], &text[end..])
+    let (position, separator, context) = if list.flow {
+        (end, ", ".to_owned(), ScalarContext::Flow)
     } else {
         let dash = final_item.dash as usize;
         let eol = if text.contains("\r\n") { "\r\n" } else { "\n" };
-        let blanks = &text[dash + 1..final_item.node.span.start as usize];
-        let written = quote::string(entry, style, ScalarContext::Block);
-        let line = crate::yaml::lines::line_end(text, end);
         let indent = " ".repeat(column(text, dash));
-        format!("{}{eol}{indent}-{blanks}{written}{}", &text[..line], &text[line..])
+        let blanks = &text[dash + 1..final_item.node.span.start as usize];
+        (crate::yaml::lines::line_end(text, end), format!("{eol}{indent}-{blanks}"), ScalarContext::Block)
     };
-    checked(file, edited, |entries| entries.push(Value::from(entry)))
+
+    let style = final_item.node.as_scalar().map_or(Style::Plain, |scalar| scalar.style);
+    let mut edited = text[..position].to_owned();
+    for entry in entries {
+        edited.push_str(&separator);
+        edited.push_str(&quote::string(entry, style, context));
+    }
+    edited.push_str(&text[position..]);
+    checked(file, edited, append)
 }
 
 /// Returns the kustomization without the line of `entry` and its comments. Without the last entry, the list becomes

@@ -20,11 +20,19 @@ pub(super) fn edited(
     wanted: &Value,
 ) -> Result<(), Refused> {
     let mismatch = || whole(Reason::Mismatch);
-    let result = parse(edited.as_bytes()).map_err(|_| mismatch())?;
-    if result.documents.len() != file.documents.len() || result.bom != file.bom {
+
+    // An edit can only change how its neighbours are read. If they are as before, so are the documents beyond them.
+    let first = number.saturating_sub(2);
+    let near = &file.documents[first..file.documents.len().min(number + 1)];
+    let start = if first == 0 { 0 } else { near[0].range.start as usize };
+    let end = file.documents.get(number + 1).map_or(file.text.len(), |beyond| beyond.range.start as usize);
+    let text_of_near = edited.strip_prefix(&file.text[..start]).and_then(|rest| rest.strip_suffix(&file.text[end..]));
+
+    let result = parse(text_of_near.ok_or_else(mismatch)?.as_bytes()).map_err(|_| mismatch())?;
+    if result.documents.len() != near.len() || result.bom != (file.bom && start == 0) {
         return Err(mismatch());
     }
-    for (before, after) in file.documents.iter().zip(&result.documents) {
+    for (before, after) in near.iter().zip(&result.documents) {
         if before.number != number {
             if file.slice(before.range) != result.slice(after.range) {
                 return Err(mismatch());

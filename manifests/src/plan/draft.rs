@@ -29,6 +29,8 @@ pub(super) struct Inputs<'i> {
 pub(super) struct Draft {
     /// New bytes, or `None` for a deleted file.
     pub(super) files: BTreeMap<FolderPath, Option<Arc<[u8]>>>,
+    /// For each kustomization that has got a new entry, the further ones that it does not list yet.
+    pub(super) unlisted: BTreeMap<FolderPath, Vec<String>>,
     /// The objects that the written files must render to.
     pub(super) puts: BTreeMap<LiveId, Value>,
     /// The objects that must not exist afterwards.

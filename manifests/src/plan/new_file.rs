@@ -138,9 +138,38 @@ fn register(
     let entry =
         path.below(&record.directory()).ok_or_else(|| refused("there is no kustomization above it".to_owned()))?;
 
-    let bytes = draft.current(inputs.folder, &record.path).unwrap_or_default();
-    let file = yaml::parse(&bytes).map_err(|error| refused(error.to_string()))?;
-    let text = edit::add_resource(&file, entry).map_err(|reason| refused(format!("{}: {reason}", record.path)))?;
-    draft.files.insert(record.path.clone(), Some(text.into_bytes().into()));
+    // The first entry has shown that the list can be edited.
+    if let Some(further_entries) = draft.unlisted.get_mut(&record.path) {
+        further_entries.push(entry.to_owned());
+        return Ok(());
+    }
+
+    edit_kustomization(inputs, draft, &record.path, |file| edit::add_resource(file, entry)).map_err(refused)?;
+    draft.unlisted.insert(record.path.clone(), Vec::new());
+    Ok(())
+}
+
+/// Adds the further new files of each kustomization in one edit, so that it is not parsed again for each of them.
+pub(super) fn register_further(inputs: &Inputs<'_>, draft: &mut Draft) -> Result<(), Refusal> {
+    for (path, entries) in std::mem::take(&mut draft.unlisted) {
+        let entries: Vec<&str> = entries.iter().map(String::as_str).collect();
+        if !entries.is_empty() {
+            let edited = edit_kustomization(inputs, draft, &path, |file| edit::add_resources(file, &entries));
+            edited.map_err(|what| Refusal::NewFile { path, what })?;
+        }
+    }
+    Ok(())
+}
+
+fn edit_kustomization(
+    inputs: &Inputs<'_>,
+    draft: &mut Draft,
+    path: &FolderPath,
+    edit: impl FnOnce(&yaml::File<'_>) -> Result<String, edit::Refused>,
+) -> Result<(), String> {
+    let bytes = draft.current(inputs.folder, path).unwrap_or_default();
+    let file = yaml::parse(&bytes).map_err(|error| error.to_string())?;
+    let text = edit(&file).map_err(|reason| format!("{path}: {reason}"))?;
+    draft.files.insert(path.clone(), Some(text.into_bytes().into()));
     Ok(())
 }
