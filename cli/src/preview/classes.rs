@@ -31,7 +31,7 @@ use nsclass_shared::{
     kinds::Kinds,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
     reason::Reason,
-    scope::{Verdict, WatchedNamespace},
+    scope::{Selector, Verdict, WatchedNamespace},
 };
 
 use super::{
@@ -58,10 +58,6 @@ pub(crate) struct Environment {
 }
 
 impl Environment {
-    fn snapshot(&self, classes: &BTreeMap<String, DynamicObject>) -> ClassSnapshot {
-        ClassSnapshot::new(classes.values().cloned(), &self.settings, &*self.kinds, "does not exist")
-    }
-
     fn lookups<'a>(&'a self, namespace: &'a WatchedNamespace) -> Lookups<'a> {
         Lookups {
             kinds: &*self.kinds,
@@ -82,6 +78,8 @@ pub(crate) struct Classes<'a> {
     pub(crate) catalog: ClassSnapshot,
     pub(crate) names: Vec<String>,
     selecting: Vec<Selecting>,
+    /// The selectors of all classes, also of those that are not accepted.
+    selectors: OnceLock<Vec<(String, Selector)>>,
     general: Mutex<GeneralManifests>,
     keys: OnceLock<ReadKeys>,
     /// The revisions that a change has just replaced.
@@ -91,7 +89,17 @@ pub(crate) struct Classes<'a> {
 impl<'a> Classes<'a> {
     /// Compiles the classes.
     pub(crate) fn new(objects: &BTreeMap<String, DynamicObject>, environment: &'a Environment) -> Self {
-        let catalog = environment.snapshot(objects);
+        Self::after(&ClassSnapshot::default(), objects, environment)
+    }
+
+    /// Other classes in the same environment. Versions that are compiled already are not compiled again.
+    pub(crate) fn with(&self, objects: &BTreeMap<String, DynamicObject>) -> Self {
+        Self::after(&self.catalog, objects, self.environment)
+    }
+
+    fn after(known: &ClassSnapshot, objects: &BTreeMap<String, DynamicObject>, environment: &'a Environment) -> Self {
+        let Environment { settings, kinds, .. } = environment;
+        let catalog = known.changed_to(objects.values().cloned(), settings, &**kinds, "does not exist");
         let selecting =
             objects.values().filter_map(|class| selecting(&catalog, &environment.settings, class)).collect();
         let names = objects.keys().cloned().collect();
@@ -100,6 +108,7 @@ impl<'a> Classes<'a> {
             catalog,
             names,
             selecting,
+            selectors: OnceLock::new(),
             general: Mutex::default(),
             keys: OnceLock::new(),
             replaced: BTreeMap::new(),
@@ -108,7 +117,7 @@ impl<'a> Classes<'a> {
 
     /// The classes after a change, when the rollouts that it starts are over.
     pub(crate) fn changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Self {
-        let mut next = Self::new(objects, self.environment);
+        let mut next = self.with(objects);
         next.catalog.roll_out_since(&self.catalog);
         next
     }
@@ -122,7 +131,17 @@ impl<'a> Classes<'a> {
 
         let composed = |class: Arc<_>| self.catalog.composed(&class, &self.environment.settings.guarded);
         let replaced = objects.keys().filter_map(|name| Some((name.clone(), composed(self.catalog.get(name)?))));
-        Some(Self { replaced: replaced.collect(), ..Self::new(objects, self.environment) })
+        Some(Self { replaced: replaced.collect(), ..self.with(objects) })
+    }
+
+    /// The classes whose selector matches the namespace, accepted or not.
+    pub(crate) fn with_matching_selector(&self, namespace: &WatchedNamespace) -> impl Iterator<Item = &str> {
+        let selectors = self.selectors.get_or_init(|| {
+            let selector_of = |class: &DynamicObject| self.catalog.parsed(class).compiled.ok()?.selector().cloned();
+            self.catalog.all().iter().filter_map(|class| Some((class.name_any(), selector_of(class)?))).collect()
+        });
+        let matching = selectors.iter().filter(|(_, selector)| selector.matches(namespace.labels()));
+        matching.map(|(class, _)| class.as_str())
     }
 
     /// What decides about claims.

@@ -1,7 +1,8 @@
 //! Simulates the operator in every namespace, with and without the change.
 //!
 //! `namespace` compares one namespace, and `groups` joins the results. `states` compares the guardrails of all
-//! namespaces. `exceptions` compares what the operator leaves alone. `timing` repeats the comparison for parts of the change. The other modules add notes.
+//! namespaces. `exceptions` compares what the operator leaves alone. `timing` repeats the comparison for parts of the
+//! change, each in the part of the cluster that `reach` finds. The other modules add notes.
 
 mod canaries;
 mod exceptions;
@@ -9,6 +10,7 @@ mod groups;
 mod keys;
 mod lists;
 pub(super) mod namespace;
+mod reach;
 mod states;
 mod steps;
 pub(super) mod timing;
@@ -61,7 +63,17 @@ pub(super) fn compare<'a>(
     environment: &'a Environment,
     existing: &ExistingObjects,
 ) -> Result<(Report, Classes<'a>)> {
-    let now = Classes::new(&cluster.classes, environment);
+    compare_with(&Classes::new(&cluster.classes, environment), cluster, edit, environment, existing)
+}
+
+/// Like [`compare`]. `now` are the classes of the cluster.
+fn compare_with<'a>(
+    now: &Classes<'a>,
+    cluster: &Cluster,
+    edit: &Edit,
+    environment: &'a Environment,
+    existing: &ExistingObjects,
+) -> Result<(Report, Classes<'a>)> {
     let changed = edit.apply(&cluster.classes, environment)?;
     let meanwhile = now.just_changed_to(&changed);
     let next = now.changed_to(&changed);
@@ -69,7 +81,7 @@ pub(super) fn compare<'a>(
 
     let compare_part = |namespaces: &[WatchedNamespace]| {
         let comparison =
-            Comparison { now: &now, meanwhile: meanwhile.as_ref(), next: &next, existing, diffs: HashMap::new() };
+            Comparison { now, meanwhile: meanwhile.as_ref(), next: &next, existing, diffs: HashMap::new() };
         compare_namespaces(comparison, namespaces, cluster, edit, environment)
     };
 
@@ -77,14 +89,14 @@ pub(super) fn compare<'a>(
     for of_part in in_parallel(&cluster.namespaces, compare_part) {
         groups.merge(of_part);
     }
-    states::compare(&mut groups, cluster, edit, [&now, &next], existing);
+    states::compare(&mut groups, cluster, edit, [now, &next], existing);
 
     let count_bindings =
         |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
     let items = std::mem::take(&mut groups.items);
     let mut report = groups.report(count_bindings, environment.settings.config.removals.pace_percent);
-    exceptions::compare(&mut report, cluster, edit, [&now, &next]);
-    add_notes(&mut report, &canaries::Change { cluster, edit, environment, now: &now, next: &next, items: &items });
+    exceptions::compare(&mut report, cluster, edit, [now, &next]);
+    add_notes(&mut report, &canaries::Change { cluster, edit, environment, now, next: &next, items: &items });
     Ok((report, next))
 }
 

@@ -1,10 +1,13 @@
 //! Classes from a list or from files, as they will be once the controller has judged them.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
-    class::{finding::Finding, guarded::GuardedKeys},
+    class::{CompiledItem, copy::Source, finding::Finding, guarded::GuardedKeys},
     config::Settings,
     kinds::Kinds,
     names::FINALIZER,
@@ -14,7 +17,12 @@ use serde_json::json;
 use super::{Catalog, ParsedClass, composed};
 
 /// All classes at one point in time.
-pub struct ClassSnapshot(BTreeMap<String, Class>);
+#[derive(Default)]
+pub struct ClassSnapshot {
+    classes: BTreeMap<String, Class>,
+    /// The classes that copy each object.
+    copying: BTreeMap<Source, Vec<String>>,
+}
 
 struct Class {
     object: Arc<DynamicObject>,
@@ -31,27 +39,52 @@ impl ClassSnapshot {
         kinds: &dyn Kinds,
         missing: &'static str,
     ) -> Self {
-        let parse = |mut object: DynamicObject| {
+        Self::default().changed_to(classes, settings, kinds, missing)
+    }
+
+    /// Like [`Self::new`], but compiles only the versions of classes that this snapshot lacks.
+    #[must_use]
+    pub fn changed_to(
+        &self,
+        classes: impl IntoIterator<Item = DynamicObject>,
+        settings: &Settings,
+        kinds: &dyn Kinds,
+        missing: &'static str,
+    ) -> Self {
+        let mut next = Self::default();
+        for mut object in classes {
             // The controller adds it as soon as a namespace requests the class.
             object.finalizers_mut().push(FINALIZER.to_owned());
-            let own = parse(&object);
-            (object.name_any(), Class { object: object.into(), composed: own.clone(), own, errors: Vec::new() })
-        };
-        let mut snapshot = Self(classes.into_iter().map(parse).collect());
+            let known = self.find(&object).filter(|known| is_same_version(&known.object, &object));
+            let own = known.map_or_else(|| parse(&object), |known| known.own.clone());
+            let name = object.name_any();
+            next.classes.insert(name, Class { object: object.into(), composed: own.clone(), own, errors: Vec::new() });
+        }
+
         let all: Vec<_> =
-            snapshot.0.values().map(|class| composed(&snapshot, &class.object, &settings.guarded, missing)).collect();
-        for (class, composed) in snapshot.0.values_mut().zip(all) {
+            next.classes.values().map(|class| composed(&next, &class.object, &settings.guarded, missing)).collect();
+        for ((name, class), composed) in next.classes.iter_mut().zip(all) {
             class.errors = composed.errors(settings, kinds);
             class.composed = composed;
+
+            let items = class.own.compiled.iter().flat_map(|compiled| compiled.items());
+            for source in items.filter_map(CompiledItem::source).collect::<BTreeSet<_>>() {
+                next.copying.entry(source).or_default().push(name.clone());
+            }
         }
-        snapshot
+        next
+    }
+
+    /// For each object that is copied, the classes that copy it.
+    pub fn copying(&self) -> impl Iterator<Item = &[String]> {
+        self.copying.values().map(Vec::as_slice)
     }
 
     /// Skips to the end of the rollout of each accepted class that has another revision than `before`.
     pub fn roll_out_since(&mut self, before: &Self) {
-        for (name, class) in self.0.iter_mut().filter(|(_, class)| class.errors.is_empty()) {
+        for (name, class) in self.classes.iter_mut().filter(|(_, class)| class.errors.is_empty()) {
             let revision = class.composed.revision;
-            if before.0.get(name).is_none_or(|before| before.composed.revision != revision) {
+            if before.classes.get(name).is_none_or(|before| before.composed.revision != revision) {
                 Arc::make_mut(&mut class.object).data["status"] = json!({ "revision": revision });
             }
         }
@@ -59,12 +92,16 @@ impl ClassSnapshot {
 
     /// What is wrong with a class.
     pub fn errors(&self, class: &str) -> &[Finding] {
-        self.0.get(class).map_or(&[], |class| &class.errors)
+        self.classes.get(class).map_or(&[], |class| &class.errors)
     }
 
     fn find(&self, class: &DynamicObject) -> Option<&Class> {
-        self.0.get(class.metadata.name.as_deref()?)
+        self.classes.get(class.metadata.name.as_deref()?)
     }
+}
+
+fn is_same_version(one: &DynamicObject, other: &DynamicObject) -> bool {
+    one.metadata.generation == other.metadata.generation && one.data["spec"] == other.data["spec"]
 }
 
 fn parse(class: &DynamicObject) -> ParsedClass {
@@ -73,11 +110,11 @@ fn parse(class: &DynamicObject) -> ParsedClass {
 
 impl Catalog for ClassSnapshot {
     fn get(&self, name: &str) -> Option<Arc<DynamicObject>> {
-        self.0.get(name).map(|class| class.object.clone())
+        self.classes.get(name).map(|class| class.object.clone())
     }
 
     fn all(&self) -> Vec<Arc<DynamicObject>> {
-        self.0.values().map(|class| class.object.clone()).collect()
+        self.classes.values().map(|class| class.object.clone()).collect()
     }
 
     fn parsed(&self, class: &DynamicObject) -> ParsedClass {
@@ -87,6 +124,10 @@ impl Catalog for ClassSnapshot {
     fn composed(&self, class: &DynamicObject, guarded: &GuardedKeys) -> ParsedClass {
         self.find(class)
             .map_or_else(|| composed(self, class, guarded, "does not exist"), |found| found.composed.clone())
+    }
+
+    fn that_copy(&self, source: &Source) -> Vec<String> {
+        self.copying.get(source).cloned().unwrap_or_default()
     }
 
     fn is_starting(&self, _: &DynamicObject) -> bool {

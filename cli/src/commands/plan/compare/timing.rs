@@ -1,6 +1,9 @@
 //! What depends on the time or the order in which a change arrives (class.md C80).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_reconcile::{catalog::Catalog, claims::Life, namespace::suspension};
@@ -11,7 +14,7 @@ use nsclass_shared::{
     suspension::is_suspended,
 };
 
-use super::compare;
+use super::{compare, compare_with, reach::Reach};
 use crate::{
     commands::plan::{
         change::{Cluster, Edit},
@@ -19,6 +22,7 @@ use crate::{
         report::Report,
     },
     guardrails::grant::Grant,
+    output::progress,
     preview::{
         classes::{Classes, Environment, class_of},
         existing::ExistingObjects,
@@ -35,7 +39,8 @@ pub(crate) fn wrong_orders(
     report: &Report,
     next: &Classes<'_>,
 ) -> Vec<WrongOrder> {
-    let now = Classes::new(&cluster.classes, environment);
+    let now = next.with(&cluster.classes);
+    let reach = LazyCell::new(|| Reach::new(cluster, &now, next));
     let revision =
         |classes: &Classes<'_>, name: &str| Some(classes.catalog.parsed(&*classes.catalog.get(name)?).revision);
     let edited_classes: BTreeSet<String> =
@@ -46,13 +51,16 @@ pub(crate) fn wrong_orders(
         relabelled.iter().filter_map(class_of).flat_map(|class| next.catalog.included_in(class)).collect();
     let edited_and_requested = &requested_classes & &edited_classes;
 
+    let whole = LazyCell::new(|| Losses::of(report));
     let check = |part: &str, first: Edit, after: Vec<String>| {
         if after.is_empty() {
             return None;
         }
+        let of_class = first.classes().first().map(|class| reach.of_class(class));
+        let cluster = of_class.as_ref().unwrap_or(cluster);
         // An invalid change deletes nothing.
-        let (alone, _) = compare(cluster, &first, environment, existing).ok()?;
-        wrong_order(part, &first, after, &alone, report)
+        let (alone, _) = compare_with(&now.with(&cluster.classes), cluster, &first, environment, existing).ok()?;
+        wrong_order(part, &first, after, &alone, &whole)
     };
     let then_namespaces = |classes: BTreeSet<String>| {
         let mut parts = Vec::from_iter(classes);
@@ -63,13 +71,19 @@ pub(crate) fn wrong_orders(
     };
 
     let mut orders = Vec::new();
-    for class in &edited_classes {
-        let mut others = &related(class, &edited_classes, [&now, next]) | &edited_and_requested;
-        others.extend(&successors(class, report) & &edited_classes);
+    let successors = successors(report);
+    for (done, class) in edited_classes.iter().enumerate() {
+        progress(&format!("checking the order: class {} of {}", done + 1, edited_classes.len()));
+        let mut others = reach.relatives(class);
+        others.extend(successors.get(class.as_str()).into_iter().flatten().cloned());
+        others.retain(|other| edited_classes.contains(other));
+        others.extend(edited_and_requested.iter().cloned());
         others.remove(class);
         let first = Edit { changed: [(class.clone(), edit.changed[class].clone())].into(), ..Edit::default() };
         orders.extend(check(class, first, then_namespaces(others)));
     }
+
+    progress("");
 
     for class in &edit.deleted {
         let first = Edit { deleted: vec![class.clone()], ..Edit::default() };
@@ -82,9 +96,9 @@ pub(crate) fn wrong_orders(
 }
 
 /// What is lost if the edit `first` is stored before the parts `after`. `alone` is the report of only that edit.
-fn wrong_order(part: &str, first: &Edit, after: Vec<String>, alone: &Report, whole: &Report) -> Option<WrongOrder> {
-    let objects = more_removals(alone, whole);
-    let roles = more_lost_roles(alone, whole);
+fn wrong_order(part: &str, first: &Edit, after: Vec<String>, alone: &Report, whole: &Losses<'_>) -> Option<WrongOrder> {
+    let objects = whole.more_removals(alone);
+    let roles = whole.more_lost_roles(alone);
     if objects.is_empty() && roles.is_empty() {
         return None;
     }
@@ -119,8 +133,9 @@ pub(crate) fn on_resume(
     }
 
     if let Ok((resumed, _)) = compare(&cluster, &edit, environment, existing) {
-        report.removed_on_resume = more_removals(&resumed, report);
-        report.lost_on_resume = more_lost_roles(&resumed, report);
+        let losses = Losses::of(report);
+        (report.removed_on_resume, report.lost_on_resume) =
+            (losses.more_removals(&resumed), losses.more_lost_roles(&resumed));
         // The files do not wait for a suspension, so what they take away meanwhile counts too.
         report.protection.merge(resumed.protection);
         report.restrictions.resume(resumed.restrictions, &report.suspended);
@@ -128,33 +143,42 @@ pub(crate) fn on_resume(
     }
 }
 
-/// The objects that another change deletes in a namespace where the report keeps them.
-fn more_removals(other: &Report, report: &Report) -> Vec<String> {
-    let more_deletions = &other.deletions() - &report.deletions();
-    Vec::from_iter(more_deletions.into_iter().map(|(object, _)| object.to_owned()).collect::<BTreeSet<_>>())
+/// What a report takes away, each with its namespace.
+struct Losses<'a> {
+    deletions: BTreeSet<(&'a str, &'a str)>,
+    roles: BTreeSet<(&'a Grant, &'a str)>,
 }
 
-/// The roles that another change takes away, each with the namespaces where the report keeps it.
-fn more_lost_roles(other: &Report, report: &Report) -> BTreeMap<Grant, Vec<String>> {
-    let lost_anyway: BTreeSet<_> = report.lost_roles().collect();
-    let mut lost_roles: BTreeMap<Grant, Vec<String>> = BTreeMap::new();
-    for (grant, namespace) in other.lost_roles().filter(|loss| !lost_anyway.contains(loss)) {
-        lost_roles.entry(grant.clone()).or_default().push(namespace.to_owned());
+impl<'a> Losses<'a> {
+    fn of(report: &'a Report) -> Self {
+        Self { deletions: report.deletions(), roles: report.lost_roles().collect() }
     }
-    lost_roles
+
+    /// The objects that another change deletes in a namespace where this report keeps them.
+    fn more_removals(&self, other: &Report) -> Vec<String> {
+        let more_deletions = other.deletions().into_iter().filter(|deletion| !self.deletions.contains(deletion));
+        Vec::from_iter(more_deletions.map(|(object, _)| object.to_owned()).collect::<BTreeSet<_>>())
+    }
+
+    /// The roles that another change takes away, each with the namespaces where this report keeps it.
+    fn more_lost_roles(&self, other: &Report) -> BTreeMap<Grant, Vec<String>> {
+        let mut lost_roles: BTreeMap<Grant, Vec<String>> = BTreeMap::new();
+        for (grant, namespace) in other.lost_roles().filter(|loss| !self.roles.contains(loss)) {
+            lost_roles.entry(grant.clone()).or_default().push(namespace.to_owned());
+        }
+        lost_roles
+    }
 }
 
-/// The classes to which namespaces switch from this one, also through selectors.
-fn successors(class: &str, report: &Report) -> BTreeSet<String> {
-    let switches = report.groups.iter().filter(|group| group.effect.previous_class.as_deref() == Some(class));
-    switches.map(|group| group.effect.class.clone()).collect()
-}
-
-/// The `edited` classes that include this one, that it includes, or that a third class includes beside it.
-fn related(class: &str, edited: &BTreeSet<String>, [now, next]: [&Classes<'_>; 2]) -> BTreeSet<String> {
-    let families = next.names.iter().map(|name| &now.catalog.included_in(name) | &next.catalog.included_in(name));
-    let relatives: BTreeSet<String> = families.filter(|family| family.contains(class)).flatten().collect();
-    &relatives & edited
+/// For each class, those to which its namespaces switch, also through selectors.
+fn successors(report: &Report) -> BTreeMap<&str, BTreeSet<String>> {
+    let mut successors: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+    for group in &report.groups {
+        if let Some(previous) = &group.effect.previous_class {
+            successors.entry(previous).or_default().insert(group.effect.class.clone());
+        }
+    }
+    successors
 }
 
 /// The claimed namespaces that a change deletes, or deletes earlier. Both sides have the same namespaces, and their
