@@ -5,6 +5,8 @@ use kube::api::{ListParams, ObjectList};
 
 /// The number of objects in a page.
 const PAGE: u32 = 500;
+/// Up to so many objects are read one by one, because a list can have thousands of others.
+pub(crate) const FEW: usize = 4;
 
 /// Lists all objects. The list is empty if the API server does not serve the kind.
 pub(crate) async fn all<K: Clone>(list: impl AsyncFn(ListParams) -> kube::Result<ObjectList<K>>) -> Result<Vec<K>> {

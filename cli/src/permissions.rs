@@ -1,9 +1,11 @@
 //! Finds the permissions that classes need and that the controller lacks, for `rbac-check`, `check` and `plan`.
 
+pub(crate) mod account;
 pub(crate) mod classes;
 pub(crate) mod holder;
 pub(crate) mod kinds;
 pub(crate) mod recorded;
+pub(crate) mod rules;
 
 use std::collections::BTreeMap;
 
@@ -52,13 +54,14 @@ impl ClassPermissions {
 /// The classes of a cluster that need a permission which the account lacks.
 pub(crate) async fn classes_without_rights(client: &Client, account: &[String; 2]) -> Result<Vec<String>> {
     let resources = ResourceNames::of_cluster(client);
-    let holder = Holder::Account(client.clone(), account.clone());
+    let holder = Holder::of_account(client, account.clone());
+    let classes = classes::of_cluster(client).await.context("cannot list NamespaceClasses")?;
+
     let mut names = Vec::new();
-    for class in classes::of_cluster(client).await.context("cannot list NamespaceClasses")? {
-        let requirements = judge(&class, &resources, &holder).await?.requirements;
+    for ClassPermissions { class, requirements, .. } in judge(&classes, &resources, &holder).await? {
         // A controller that holds what a role grants does without `escalate` and `bind`.
         if requirements.iter().any(|needed| !needed.is_granted && !is_grant(&needed.right)) {
-            names.push(class.name);
+            names.push(class);
         }
     }
     Ok(names)
@@ -75,10 +78,8 @@ pub(crate) async fn missing_rights(
     notes: &mut Vec<String>,
 ) -> Result<Vec<(String, String)>> {
     let resources = ResourceNames::of_cluster(client);
-    let mut verdicts = Vec::new();
-    for (name, spec) in specs {
-        verdicts.push(judge(&NamedClass::of(&name, spec)?, &resources, holder).await?);
-    }
+    let classes = specs.into_iter().map(|(name, spec)| NamedClass::of(&name, spec)).collect::<Result<Vec<_>>>()?;
+    let mut verdicts = judge(&classes, &resources, holder).await?;
     recorded::add(&mut verdicts, instance, false, client, &resources, holder).await?;
     let mut missing = Vec::new();
     for mut verdict in verdicts {
@@ -96,8 +97,33 @@ pub(crate) async fn missing_rights(
     Ok(missing)
 }
 
-/// Finds the permissions that a class needs, and whether the holder has each of them.
-pub(crate) async fn judge(class: &NamedClass, resources: &ResourceNames, holder: &Holder) -> Result<ClassPermissions> {
+/// Finds the permissions that each class needs, and whether the holder has them.
+pub(crate) async fn judge(
+    classes: &[NamedClass],
+    resources: &ResourceNames,
+    holder: &Holder,
+) -> Result<Vec<ClassPermissions>> {
+    let mut verdicts = Vec::new();
+    for class in classes {
+        verdicts.push(needs(class, resources).await.with_context(|| format!("class {}", class.name))?);
+    }
+    note_granted(&mut verdicts, holder).await?;
+    Ok(verdicts)
+}
+
+/// Notes for each permission whether the holder has it. Instead of escalate or bind, the controller could have all
+/// permissions that a role grants. That does not count, because these change with the class.
+pub(crate) async fn note_granted(verdicts: &mut [ClassPermissions], holder: &Holder) -> Result<()> {
+    let needed = verdicts.iter().flat_map(|verdict| &verdict.requirements);
+    let granted = holder.granted(needed.map(|needed| &needed.right)).await?;
+    for needed in verdicts.iter_mut().flat_map(|verdict| &mut verdict.requirements) {
+        needed.is_granted = granted.contains(&needed.right);
+    }
+    Ok(())
+}
+
+/// The permissions that a class needs. None is known to be granted yet.
+async fn needs(class: &NamedClass, resources: &ResourceNames) -> Result<ClassPermissions> {
     let mut verdict = ClassPermissions { class: class.name.clone(), ..ClassPermissions::default() };
     for needed in needed_by_controller(&class.compiled) {
         // invariant: the controller only needs permissions for kinds.
@@ -113,11 +139,8 @@ pub(crate) async fn judge(class: &NamedClass, resources: &ResourceNames, holder:
         let namespace = namespace.clone();
         let name = name.clone();
         let right = Spelled { group, resource, namespace, name, verb: needed.right.verb };
-        // Instead of escalate or bind, the controller could have all permissions that the role grants. But these change
-        // with the class.
-        let is_granted = holder.has(&right).await?;
         let purposes = needed.items.into_iter().map(|item| item.label).collect();
-        verdict.requirements.push(NeededPermission { right, purposes, is_granted });
+        verdict.requirements.push(NeededPermission { right, purposes, is_granted: false });
     }
     verdict.may_list_volume_claims = class.compiled.items().iter().any(recreates_set_with_claims);
     Ok(verdict)

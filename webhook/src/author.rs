@@ -69,7 +69,7 @@ impl Authors {
     /// When a review fails or takes too long, so that the result is unknown (A13).
     pub(crate) async fn check(&self, author: Option<&RawValue>, needed: Vec<Needed>) -> Result<Vec<Finding>, Failure> {
         let author = parse_user(author)?;
-        let lacking = self.with_deadline(self.lacking(&author, needed)).await?;
+        let lacking = self.with_deadline(Box::pin(self.lacking(&author, needed))).await?;
         Ok(missing(author.username.as_deref().unwrap_or_default(), &lacking))
     }
 
@@ -121,7 +121,7 @@ impl Authors {
             asked.buffered(MAX_CONCURRENT_REVIEWS).try_collect::<Vec<_>>().await.ok()
         };
 
-        let lacking = timeout(self.deadline / 2, lacking).await.ok()??;
+        let lacking = timeout(self.deadline / 2, Box::pin(lacking)).await.ok()??;
         let first = lacking.into_iter().flatten().next()?;
         Some(controller_warning(&first))
     }

@@ -1,6 +1,9 @@
 //! Finds the classes that include a class. Each has its own rollout, and its own pace of removals.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use anyhow::{Context, Result};
 use kube::{Client, ResourceExt, api::DynamicObject};
@@ -10,6 +13,7 @@ use nsclass_shared::{api::Revision, text::first_few};
 
 use super::{class, classes};
 use crate::{
+    cluster::at_once,
     output::{Output, Style},
     pages,
 };
@@ -48,7 +52,7 @@ impl RelatedClasses {
             all => all?,
         };
         let mut known = Self::from_iter(all);
-        let related: Vec<String> =
+        let related: BTreeSet<String> =
             known.including(name).chain([name]).flat_map(|class| known.included_in(class)).collect();
         known.0.retain(|class, _| related.contains(class));
         Ok(known)
@@ -69,10 +73,21 @@ impl RelatedClasses {
     }
 
     pub(crate) async fn read_again(&mut self, client: &Client) -> Result<()> {
-        for name in std::mem::take(&mut self.0).into_keys() {
-            let found = classes(client).get_if_exists(&name).await.with_context(|| format!("NamespaceClass {name}"))?;
-            self.0.extend(found.map(|class| (name, Arc::new(class))));
+        let api = classes(client);
+        let names: BTreeSet<String> = std::mem::take(&mut self.0).into_keys().collect();
+        if names.len() > pages::FEW {
+            match pages::served(async |page| api.list(&page).await).await {
+                Err(error) if pages::is_forbidden(&error) => {}
+                all => {
+                    self.extend(all?.into_iter().filter(|class| names.contains(&class.name_any())));
+                    return Ok(());
+                }
+            }
         }
+
+        let read =
+            async |name: String| api.get_if_exists(&name).await.with_context(|| format!("NamespaceClass {name}"));
+        self.extend(at_once("reading classes", names.into_iter().collect(), read).await?.into_iter().flatten());
         Ok(())
     }
 

@@ -9,7 +9,7 @@ use clap::Args as ClapArgs;
 use kube::Client;
 
 use crate::{
-    cluster::block_on,
+    cluster::{at_once, block_on},
     connection::connect,
     input::Document,
     output::{Output, print_warning},
@@ -111,22 +111,18 @@ async fn check(command: &RbacCheck) -> Result<Vec<ClassPermissions>> {
         None => ResourceNames::of_file(command.api_resources.as_deref())?,
     };
     let holder = match &client {
-        Some(client) => Holder::Account(client.clone(), command.service_account.clone()),
+        Some(client) => Holder::of_account(client, command.service_account.clone()),
         None => Holder::of_files(&command.roles, command.recursion)?,
     };
 
-    let mut verdicts = Vec::new();
-    for class in &classes {
-        verdicts.push(judge(class, &resources, &holder).await.with_context(|| format!("class {}", class.name))?);
-    }
+    let mut verdicts = judge(&classes, &resources, &holder).await?;
     if let Some(client) = &client {
         recorded::add(&mut verdicts, &command.instance, command.files.is_empty(), client, &resources, &holder).await?;
         warn_about_missing_roles(client, &classes, documents).await;
     }
 
-    for verdict in &mut verdicts {
-        read_existing_rules(command, &holder, verdict).await?;
-    }
+    let read = async |verdict: &mut ClassPermissions| read_existing_rules(command, &holder, verdict).await;
+    at_once("reading roles", verdicts.iter_mut().collect(), read).await?;
     Ok(verdicts)
 }
 

@@ -1,34 +1,34 @@
 //! Determines the permissions of the controller.
 
-use std::path::PathBuf;
+use std::{collections::BTreeSet, path::PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::{
-    authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec},
     core::v1::ServiceAccount,
-    rbac::v1::{ClusterRole, PolicyRule, Role, RoleBinding},
+    rbac::v1::{PolicyRule, RoleBinding},
 };
-use kube::{Api, Client, api::PostParams};
+use kube::{Api, Client};
 use nsclass_runtime::GetIfExists;
-use nsclass_shared::class::rights::{
-    account_review,
-    grant::{Spelled, is_given},
-};
+use nsclass_shared::class::rights::grant::Spelled;
 
+use super::{account::Account, rules::Rules};
 use crate::{input, output::print_warning};
 
 /// The controller, as an account in a cluster or with rules from files.
 pub(crate) enum Holder {
     /// A `ServiceAccount`, whose permissions the API server checks.
-    Account(Client, [String; 2]),
-    /// Rules, each with the namespace in which it applies, or for all, and with the name of its role.
-    Rules(Vec<(Option<String>, String, PolicyRule)>),
+    Account(Box<Account>),
+    Rules(Rules),
 }
 
 impl Holder {
+    pub(crate) fn of_account(client: &Client, name: [String; 2]) -> Self {
+        Self::Account(Box::new(Account::new(client.clone(), name)))
+    }
+
     /// Reads the rules of every `ClusterRole` and `Role` in these files.
     pub(crate) fn of_files(files: &[PathBuf], recursion: input::Recursion) -> Result<Self> {
-        let mut rules = Vec::new();
+        let mut rules = Rules::default();
         let mut count = 0;
         for document in input::read(files, recursion)? {
             let role = &document.value;
@@ -40,7 +40,7 @@ impl Holder {
             let list: Option<Vec<PolicyRule>> = serde_json::from_value(role["rules"].clone())
                 .with_context(|| format!("{}: a role has invalid rules", document.place("rules")))?;
             let name = role["metadata"]["name"].as_str().unwrap_or_default();
-            rules.extend(list.into_iter().flatten().map(|rule| (namespace.clone(), name.to_owned(), rule)));
+            rules.add(namespace.as_deref(), name, list.unwrap_or_default());
         }
 
         if count == 0 {
@@ -51,17 +51,9 @@ impl Holder {
 
     /// The rules of a `Role`, or without a namespace of a `ClusterRole`. None if there is no such role.
     pub(crate) async fn role(&self, name: &str, namespace: Option<&str>) -> Result<Vec<PolicyRule>> {
-        let rules = match (self, namespace) {
-            (Self::Rules(rules), _) => {
-                let of_role = rules.iter().filter(|(place, role, _)| place.as_deref() == namespace && role == name);
-                return Ok(of_role.map(|(.., rule)| rule.clone()).collect());
-            }
-            (Self::Account(client, _), Some(namespace)) => {
-                Api::<Role>::namespaced(client.clone(), namespace).get_if_exists(name).await.map(|role| role?.rules)
-            }
-            (Self::Account(client, _), None) => {
-                Api::<ClusterRole>::all(client.clone()).get_if_exists(name).await.map(|role| role?.rules)
-            }
+        let rules = match self {
+            Self::Rules(rules) => return Ok(rules.of_role(namespace, name)),
+            Self::Account(account) => account.read_role(name, namespace).await,
         };
 
         match rules {
@@ -77,7 +69,8 @@ impl Holder {
     /// Fails if the printed `RoleBinding` would replace the subject of an existing one by an account that does not
     /// exist.
     pub(crate) async fn check_binding(&self, name: &str, namespace: &str) -> Result<()> {
-        let Self::Account(client, [account_namespace, account]) = self else { return Ok(()) };
+        let Self::Account(account) = self else { return Ok(()) };
+        let Account { client, name: [account_namespace, account], .. } = &**account;
         // A user who may not read the binding cannot apply it either.
         let binding = Api::<RoleBinding>::namespaced(client.clone(), namespace).get(name).await.ok();
         let mut subjects = binding.and_then(|binding| binding.subjects).into_iter().flatten();
@@ -100,44 +93,15 @@ impl Holder {
 
     /// Whether it has the permission.
     pub(crate) async fn has(&self, right: &Spelled) -> Result<bool> {
-        let (client, account) = match self {
-            Self::Rules(rules) => {
-                let applies = |place: &Option<String>| place.is_none() || *place == right.namespace;
-                let rules: Vec<_> =
-                    rules.iter().filter(|(place, ..)| applies(place)).map(|(.., rule)| rule.clone()).collect();
-                return Ok(is_given(&rules, right));
-            }
-            Self::Account(client, account) => (client, account),
-        };
-
-        let attributes = ResourceAttributes {
-            group: Some(right.group.clone()),
-            resource: Some(right.resource.clone()),
-            namespace: right.namespace.clone(),
-            name: right.name.clone(),
-            version: Some("*".to_owned()),
-            ..ResourceAttributes::default()
-        };
-        for verb in right.verbs() {
-            let with_verb = ResourceAttributes { verb: Some(verb.to_owned()), ..attributes.clone() };
-            let is_allowed = account_may(client, account, with_verb).await?;
-            if !is_allowed {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+        Ok(self.granted([right]).await?.contains(right))
     }
-}
 
-/// Asks the API server whether a `ServiceAccount` has a permission.
-pub(crate) async fn account_may(
-    client: &Client,
-    [namespace, name]: &[String; 2],
-    attributes: ResourceAttributes,
-) -> Result<bool> {
-    let spec = SubjectAccessReviewSpec { resource_attributes: Some(attributes), ..account_review(namespace, name) };
-    let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
-    let answer = Api::all(client.clone()).create(&PostParams::default(), &review).await;
-    let status = answer.context("cannot create a SubjectAccessReview")?.status;
-    Ok(status.context("the SubjectAccessReview has no status")?.allowed)
+    /// Those of the permissions that it has.
+    pub(crate) async fn granted<'r>(&self, rights: impl IntoIterator<Item = &'r Spelled>) -> Result<BTreeSet<Spelled>> {
+        let rights: BTreeSet<&Spelled> = rights.into_iter().collect();
+        match self {
+            Self::Rules(rules) => Ok(rights.into_iter().filter(|right| rules.give(right)).cloned().collect()),
+            Self::Account(account) => account.granted(rights).await,
+        }
+    }
 }

@@ -25,14 +25,15 @@ pub(crate) async fn add(
     resources: &ResourceNames,
     holder: &Holder,
 ) -> Result<()> {
-    let required_rights: Vec<Spelled> = verdicts
+    let required_rights: BTreeSet<Spelled> = verdicts
         .iter()
         .flat_map(|verdict| &verdict.requirements)
         .map(|requirement| requirement.right.clone())
         .collect();
+    let checked_classes: BTreeSet<String> = verdicts.iter().map(|verdict| verdict.class.clone()).collect();
 
     for (gvk, mut classes) in kinds(client, instance).await {
-        classes.retain(|class| of_all_classes || verdicts.iter().any(|verdict| verdict.class == *class));
+        classes.retain(|class| of_all_classes || checked_classes.contains(class));
         if classes.is_empty() {
             continue;
         }

@@ -119,7 +119,7 @@ mod tests {
 
     use super::*;
 
-    fn size_of_future<'a, F: Future>(_: impl FnOnce(&'a mut RealCluster<'a>, &'a Situation) -> F) -> usize {
+    fn size_of_future<'a, F: Future>(_: impl FnOnce(&'a mut RealCluster<'a>, &'a namespace::Situation) -> F) -> usize {
         size_of::<F>()
     }
 

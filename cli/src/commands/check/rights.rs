@@ -15,7 +15,8 @@ use nsclass_shared::{
 
 use crate::{
     checks::{Subject, failure::Failure, report::Outcome},
-    permissions::{classes_without_rights, holder::account_may},
+    cluster::at_once,
+    permissions::{account::account_may, classes_without_rights},
 };
 
 /// What `helm install` does in the whole cluster, as `VERB RESOURCE.GROUP`.
@@ -100,7 +101,7 @@ impl Subject<'_> {
         account: &[String; 2],
         granted: impl IntoIterator<Item = (Place, Vec<PolicyRule>)>,
     ) -> Result<()> {
-        let mut missing = Vec::new();
+        let mut questions = Vec::new();
         for (place, rules) in granted {
             let namespace = match place {
                 Place::Cluster => None,
@@ -111,10 +112,16 @@ impl Subject<'_> {
                 for right in rights_in(&rule) {
                     let name = rule.resource_names.iter().flatten().next().cloned();
                     let asked = ResourceAttributes { name, ..attributes(&right, namespace) };
-                    if !missing.contains(&right) && !account_may(&self.client, account, asked).await? {
-                        missing.push(right);
-                    }
+                    questions.push((right, asked));
                 }
+            }
+        }
+
+        let ask = async |(right, asked)| Ok((right, account_may(&self.client, account, asked).await?));
+        let mut missing: Vec<String> = Vec::new();
+        for (right, is_allowed) in at_once("asking about permissions", questions, ask).await? {
+            if !is_allowed && !missing.contains(&right) {
+                missing.push(right);
             }
         }
         if missing.is_empty() {

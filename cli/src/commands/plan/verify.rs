@@ -1,6 +1,7 @@
 //! Finds out what a simulation cannot know: `cluster` asks the API server, and `files` says what stays `unknown`.
 
 pub(super) mod adopt;
+mod by_name;
 pub(super) mod cluster;
 mod counts;
 pub(super) mod dry_runs;

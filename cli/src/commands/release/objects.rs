@@ -22,6 +22,7 @@ use serde_json::{Value, json};
 
 use super::{MANAGER, Task};
 use crate::{
+    cluster::at_once,
     conflict::remove_finalizer,
     pages::{self, ignore_not_found},
 };
@@ -88,10 +89,10 @@ impl Task<'_> {
     /// Removes the instance from its bindings. Returns how many there are.
     pub(super) async fn free_bindings(&self, all: &Bindings) -> Result<usize> {
         let api = bindings(&self.client);
-        for name in &all.own {
-            let patch = json!({ "spec": { "instance": "" } });
-            ignore_not_found(api.patch(name, &self.params(), &Patch::Merge(patch)).await)?;
-        }
+        let patch = Patch::Merge(json!({ "spec": { "instance": "" } }));
+        let free =
+            async |name: &String| ignore_not_found(api.patch_metadata(name, &self.params(), &patch).await).map(drop);
+        at_once("freeing bindings", all.own.iter().collect(), free).await?;
         Ok(all.own.len())
     }
 
@@ -135,10 +136,8 @@ impl Task<'_> {
         objects: Vec<PartialObjectMeta<DynamicObject>>,
     ) -> Result<usize> {
         let held: Vec<_> = objects.into_iter().filter(|o| o.finalizers().iter().any(|f| f == FINALIZER)).collect();
-        for object in &held {
-            remove_finalizer(api, object.clone(), &self.params()).await?;
-        }
-        Ok(held.len())
+        let remove = async |object| remove_finalizer(api, object, &self.params()).await;
+        Ok(at_once("removing finalizers", held, remove).await?.len())
     }
 
     pub(super) fn params(&self) -> PatchParams {

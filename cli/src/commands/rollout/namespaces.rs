@@ -22,6 +22,7 @@ use nsclass_shared::{
 
 use crate::{
     classes::including::RelatedClasses,
+    cluster::at_once,
     installation::{Installation, note_on_copies},
     pages,
 };
@@ -72,11 +73,12 @@ impl ClassNamespaces {
         }
         let Some(settings) = known_settings(client, installation).await? else { return Ok(None) };
         let api = Api::<Namespace>::all(client.clone());
+        let mut bindings = self.bindings(client).await?;
 
         for (class, namespaces) in &self.0 {
             let Some(object) = classes.get(class) else { continue };
             let revision = ClassStatus::of(&object).and_then(|status| status.revision);
-            let ready_uids = ready_namespaces(client, class, revision).await?;
+            let ready_uids = ready_namespaces(bindings.remove(class).unwrap_or_default(), revision);
             let selector = selector_of(classes, class);
             let is_behind = |namespace: &WatchedNamespace| {
                 is_counted(namespace, class, selector.as_ref(), &settings)
@@ -91,6 +93,23 @@ impl ClassNamespaces {
             }
         }
         Ok(None)
+    }
+
+    /// The bindings by their class.
+    async fn bindings(&self, client: &Client) -> Result<BTreeMap<String, Vec<NamespaceClassBinding>>> {
+        let selectors = if self.0.len() > pages::FEW {
+            vec![String::new()]
+        } else {
+            self.0.keys().map(|class| format!("spec.className={class}")).collect()
+        };
+        let api = Api::<NamespaceClassBinding>::all(client.clone());
+        let list = async |fields: String| Ok(pages::served(async |page| api.list(&page.fields(&fields)).await).await?);
+
+        let mut by_class: BTreeMap<String, Vec<NamespaceClassBinding>> = BTreeMap::new();
+        for binding in at_once("listing bindings", selectors, list).await?.into_iter().flatten() {
+            by_class.entry(binding.spec.class_name.clone()).or_default().push(binding);
+        }
+        Ok(by_class)
     }
 }
 
@@ -108,16 +127,12 @@ async fn known_settings(client: &Client, installation: &Installation) -> Result<
 }
 
 /// Their UIDs, because a binding can still be about an earlier namespace with the same name.
-async fn ready_namespaces(client: &Client, class: &str, revision: Option<Revision>) -> Result<BTreeSet<String>> {
-    let api = Api::<NamespaceClassBinding>::all(client.clone());
-    let of_class = format!("spec.className={class}");
-    let bindings = pages::served(async |page| api.list(&page.fields(&of_class)).await).await?;
-
+fn ready_namespaces(bindings: Vec<NamespaceClassBinding>, revision: Option<Revision>) -> BTreeSet<String> {
     let ready = bindings.into_iter().filter(|binding| {
         let summary = NamespaceSummary::of(binding);
         summary.ready == Some(true) && summary.revision == revision
     });
-    Ok(ready.filter_map(|binding| binding.status).map(|status| status.observed_namespace_uid).collect())
+    ready.filter_map(|binding| binding.status).map(|status| status.observed_namespace_uid).collect()
 }
 
 /// Whether the controller counts this namespace for the class.

@@ -17,13 +17,12 @@ use nsclass_reconcile::{
 use nsclass_shared::{api::Drift, scope::WatchedNamespace};
 use serde_json::json;
 
-use super::{dry_runs::Server, takeover::preview_adoption};
+use super::{by_name::ObjectsByName, dry_runs::Server, takeover::preview_adoption};
 use crate::{
     applier::Handover,
-    cluster::{CHECKED_AT_ONCE, with_managers},
+    cluster::CHECKED_AT_ONCE,
     commands::plan::change::{Cluster, Edit},
     output::progress,
-    pages::ignore_not_found,
     preview::{
         classes::{Classes, Environment, class_of},
         existing::ExistingObjects,
@@ -58,6 +57,7 @@ pub(crate) async fn find(
         Classes::new(&cluster.classes, environment).changed_to(&edit.apply(&cluster.classes, environment)?);
     let edited_classes = edit.classes();
 
+    let by_name = ObjectsByName::default();
     let reads = cluster.namespaces.iter().filter_map(|namespace| {
         let relabelled = edit.relabel(namespace);
         let namespace_after = classes_after.labelled(relabelled.as_ref().unwrap_or(namespace));
@@ -68,7 +68,7 @@ pub(crate) async fn find(
         }
         let binding = cluster.bindings.get(&namespace.name_any());
         let observed = classes_after.situation(&namespace_after, binding).observed;
-        Some(server.adoptions_in(namespace, observed))
+        Some(server.adoptions_in(namespace, observed, &by_name))
     });
     let results = stream::iter(reads).buffer_unordered(CHECKED_AT_ONCE).enumerate().map(|(index, result)| {
         progress(&format!("reading existing objects: namespace {}", index + 1));
@@ -90,7 +90,12 @@ pub(crate) async fn find(
 impl Server {
     /// Reads each object that the class wants in one namespace. `observed` is the input of the namespace's first
     /// reconcile after the edit.
-    async fn adoptions_in(&self, namespace: &WatchedNamespace, observed: Observed) -> Result<NamespaceAdoptions> {
+    async fn adoptions_in(
+        &self,
+        namespace: &WatchedNamespace,
+        observed: Observed,
+        by_name: &ObjectsByName,
+    ) -> Result<NamespaceAdoptions> {
         let mut adoptions = NamespaceAdoptions::default();
         let Some((_, ClassState::Accepted(_, rendering))) = observed.requested else { return Ok(adoptions) };
         let status = observed.binding.as_ref().and_then(|binding| binding.status.as_ref());
@@ -109,7 +114,7 @@ impl Server {
             };
             let is_managed = inventory.iter().any(|entry| entry.is(&desired.identity) && entry.has_uid());
 
-            let response = ignore_not_found(with_managers(&self.client, &api, &desired.identity.name).await);
+            let response = by_name.read(&self.client, &api, &resource, &desired.identity).await;
             if is_managed && response.is_err() {
                 // A managed object is read only for the handover warnings, so the plan can do without it.
                 continue;

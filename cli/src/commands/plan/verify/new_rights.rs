@@ -14,7 +14,9 @@ use crate::{
         read::files::Files,
         report::fail_on::{Condition, FailOn},
     },
-    permissions::{ClassPermissions, classes::NamedClass, holder::Holder, judge, kinds::ResourceNames, missing_verbs},
+    permissions::{
+        ClassPermissions, classes::NamedClass, holder::Holder, judge, kinds::ResourceNames, missing_verbs, rules::Rules,
+    },
 };
 
 /// The classes that need such a right, each with only these rights, and with the new kinds whose resource is unknown.
@@ -26,7 +28,7 @@ pub(super) async fn find(input: &Input, files: &Files, resources: &ResourceNames
         return Ok(Vec::new());
     }
 
-    let old = needs(stored, resources, &Holder::Rules(Vec::new())).await?;
+    let old = needs(stored, resources, &Holder::Rules(Rules::default())).await?;
     let old_rights: BTreeSet<&Spelled> =
         old.iter().flat_map(|class| &class.requirements).map(|old| &old.right).collect();
     let was_needed = |right: &Spelled| {
@@ -48,13 +50,8 @@ async fn needs(
     resources: &ResourceNames,
     holder: &Holder,
 ) -> Result<Vec<ClassPermissions>> {
-    let mut needs = Vec::new();
-    for (name, class) in classes {
-        if let Ok(class) = NamedClass::of(name, class.data["spec"].clone()) {
-            needs.push(judge(&class, resources, holder).await?);
-        }
-    }
-    Ok(needs)
+    let readable = classes.iter().filter_map(|(name, class)| NamedClass::of(name, class.data["spec"].clone()).ok());
+    judge(&readable.collect::<Vec<_>>(), resources, holder).await
 }
 
 /// What a pass depends on if nobody has been asked about these rights. `remedy` says how to give them.

@@ -19,9 +19,8 @@ use serde_json::Value;
 
 use crate::{
     permissions::{
-        ClassPermissions, describe_missing,
-        holder::{Holder, account_may},
-        missing_rights,
+        ClassPermissions, account::account_may, describe_missing, holder::Holder, missing_rights, note_granted,
+        rules::Rules,
     },
     preview::items::BlockedItem,
 };
@@ -47,7 +46,7 @@ impl Controller {
         }
         Some(Self {
             added: added_rights(in_files, config),
-            account: Holder::Account(client.clone(), account),
+            account: Holder::of_account(client, account),
             instance: config.instance.clone(),
         })
     }
@@ -65,9 +64,7 @@ impl Controller {
 
     /// Notes for each of these rights whether it is granted, and returns the others.
     pub(super) async fn lacking(&self, classes: &mut [ClassPermissions]) -> Result<Vec<BlockedItem>> {
-        for needed in classes.iter_mut().flat_map(|class| &mut class.requirements) {
-            needed.is_granted = self.account.has(&needed.right).await?;
-        }
+        note_granted(classes, &self.account).await?;
 
         let blocked = classes.iter().flat_map(|class| {
             describe_missing(class).into_iter().map(|message| blocked_item(class.class.clone(), message))
@@ -133,7 +130,7 @@ pub(super) fn added_rights(in_files: &[Value], config: &Config) -> Holder {
     let names_controller = |binding: &&Value| binding["subjects"].as_array().into_iter().flatten().any(is_controller);
     let own_bindings: Vec<&Value> = in_files.iter().filter(names_controller).collect();
 
-    let mut added = Vec::new();
+    let mut added = Rules::default();
     for role in in_files {
         let is_cluster_role = role["kind"] == "ClusterRole";
         let is_aggregated = is_cluster_role
@@ -146,7 +143,7 @@ pub(super) fn added_rights(in_files: &[Value], config: &Config) -> Holder {
         let places = bindings.map(|binding| (binding["kind"] == "RoleBinding").then(|| namespace(binding)));
         for place in places.chain(is_aggregated.then_some(None)) {
             let rules = Vec::deserialize(&role["rules"]).unwrap_or_default();
-            added.extend(rules.into_iter().map(|rule| (place.clone(), String::new(), rule)));
+            added.add(place.as_deref(), "", rules);
         }
     }
     Holder::Rules(added)
