@@ -4,15 +4,10 @@ use std::fs;
 
 use crate::workspace;
 
-/// The members in these folders run the product, and are no part of it.
-const NOT_THE_PRODUCT: [&str; 4] = ["demo", "testkit", "tests", "xtask"];
-
 /// The source files of the product that contain this text.
 fn files_with(text: &str) -> Vec<String> {
-    let is_product = |member: &&String| !NOT_THE_PRODUCT.contains(&member.split('/').next().unwrap());
-    let mut files: Vec<String> = workspace::members()
+    let mut files: Vec<String> = workspace::product()
         .iter()
-        .filter(is_product)
         .flat_map(|member| workspace::sources(member))
         .filter(|path| fs::read_to_string(path).unwrap().contains(text))
         .map(|path| path.strip_prefix(workspace::root()).unwrap().display().to_string())

@@ -12,4 +12,5 @@ mod lease_laws;
 mod lease_world;
 mod modules;
 mod promises;
+mod reasons;
 mod workspace;

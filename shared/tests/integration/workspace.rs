@@ -5,6 +5,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
+/// The members in these folders run the product, and are no part of it.
+const NOT_THE_PRODUCT: [&str; 4] = ["demo", "testkit", "tests", "xtask"];
+
 /// The root of the repository.
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
@@ -16,6 +19,11 @@ pub fn members() -> Vec<String> {
     let (_, rest) = manifest.split_once("\nmembers = ").unwrap();
     let list = &rest[..=rest.find(']').unwrap()];
     serde_json::from_str(list).unwrap()
+}
+
+/// The members that are part of the product.
+pub fn product() -> Vec<String> {
+    members().into_iter().filter(|member| !NOT_THE_PRODUCT.contains(&member.split('/').next().unwrap())).collect()
 }
 
 /// The Rust files in `src` of a member.
