@@ -2,7 +2,7 @@
 //!
 //! - The **leader** is the one replica that writes ([`leader`]).
 //! - The **state** is what the watches have seen. Every replica keeps it, so that a standby can take over
-//!   ([`context`]).
+//!   ([`state::context`]).
 //! - A **queue** has the names of the namespaces or classes that need work ([`state::queue`]).
 //! - A **reconcile** reads the state, lets [`nsclass_reconcile`] decide, and sends the requests. That crate is in the
 //!   folder `reconcile`, and has all decisions about what a namespace gets or loses.
@@ -12,7 +12,7 @@
 //!   │                   └──▶ class: finalizer, revisions, status ───────────────────────────────▶ api
 //!   └──▶ state (namespaces, classes, bindings, drift), which both reconciles read
 //! ```
-//! [`run`] connects the parts. The leader also keeps [`certs`], the [`licence`] gate and `claims`, and all replicas
+//! [`process::run`] connects the parts. The leader also keeps [`certs`], the [`licence`] gate and `claims`, and all replicas
 //! serve [`metrics`].
 
 mod api;

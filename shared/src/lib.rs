@@ -1,4 +1,5 @@
-//! The selector and the policy of Namespace Class, for the controller, the webhook and the command line. There is no I/O.
+//! What the controller, the webhook and the command line have in common: the selector of the scope, classes with their
+//! policy and rendering, the API types, and the configuration. There is no I/O.
 //!
 //! - A **class** is a list of manifests with variables. Rendering it for a namespace gives its objects.
 //! - The **scope** says which namespaces are managed. Each process has a snapshot of it.

@@ -49,6 +49,7 @@
 //! - It is **ours** if it has our **marks**, which are labels and annotations. **Drift** is a change by another client.
 //! - It is **elsewhere** if it is in another namespace than the one that has the class.
 //! - A **host** is an object on which a class sets only some fields: the namespace, or its `ServiceAccount` `default`.
+//! - A **field** is a part of an object. Where a binding records one, it is a field of a host, such as a label.
 //! - An **exception** is an object that the annotation `nsclass.io/except` takes out of the class in one namespace.
 //!
 //! A pass:

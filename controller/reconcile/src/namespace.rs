@@ -13,8 +13,8 @@
 //! | `pass` | In which order are the requests sent? | `converge` in `pass.rs` |
 //!
 //! A pass can stop before or after any request, because the process dies. Nothing in memory is needed then: the next
-//! pass starts from the binding. These invariants make that safe, and `tests/histories/tests/histories/crashes.rs`
-//! checks them:
+//! pass starts from the binding. These invariants make that safe, and the workspace's
+//! `tests/histories/tests/histories/crashes.rs` checks them:
 //! - An object is in the stored inventory before it is created, and leaves it only after it is gone or released.
 //! - Before an object is removed, its entry forgets what was applied. A pass that wants the object again then looks
 //!   whether it exists.

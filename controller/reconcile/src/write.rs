@@ -5,7 +5,8 @@
 //! them to the API server, and the plan sends them as dry runs.
 //!
 //! An apply alone removes a field that the class has dropped, unless another manager holds it too. `transfer/dropped.rs`
-//! then moves that field to our entry of `managedFields` first.
+//! decides whether such a field is first taken out of that manager's entry of `managedFields`. A label or annotation of
+//! the namespace is no field of a manifest: it goes by `namespace/record/rules.rs`.
 //!
 //! | file | its rule |
 //! | --- | --- |

@@ -9,7 +9,7 @@
 //! | 5. `AccessRemains` names each object that may give more than its class does. | `remaining.rs`, `condition.rs` |
 //! | 6. The first grants wait for valid inputs and for the guardrails. | `first.rs` |
 //!
-//! The renderer supplies the facts for rules 1 to 4, in `class/render/fallback.rs`. Nothing here sends a request.
+//! The renderer supplies the facts for rules 1 to 4, in `shared/src/class/render/fallback.rs`. Nothing here sends a request.
 
 pub(crate) mod condition;
 mod failed;
