@@ -3,7 +3,7 @@
 
 use std::{path::PathBuf, process::Stdio, sync::OnceLock, time::Duration};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use http::{Request, Response, StatusCode, header::RETRY_AFTER};
 use kube::{Client, Config, client::Body};
 use nsclass_runtime::{ClusterChoice, FoundCluster, client_of, ensure_supported};
@@ -109,7 +109,8 @@ async fn refresh_with_kubectl() {
 
 /// Connects to the cluster, and checks its version.
 pub(crate) async fn connect() -> Result<Client> {
-    let client = client(find().await?.config.clone())?;
+    let found = find().await?;
+    let client = client(found.config.clone()).with_context(|| format!("cannot use {}", found.source))?;
     ensure_supported(&client).await?;
     Ok(client)
 }

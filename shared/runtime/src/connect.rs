@@ -4,6 +4,7 @@ mod exec;
 mod kubeconfig;
 mod proxy;
 mod tls;
+mod token_file;
 mod transport;
 
 use anyhow::{Context, bail};
@@ -26,7 +27,8 @@ pub(crate) const UNUSABLE: &str = "the address or credentials of the cluster are
 /// # Errors
 /// When there is no cluster, or when it does not respond or is too old.
 pub async fn connect(agent: &str) -> anyhow::Result<Client> {
-    let client = client_of(cluster(agent).await?)?;
+    let FoundCluster { config, source, .. } = ClusterChoice::default().find(agent).await?;
+    let client = client_of(config).with_context(|| format!("cannot use {source}"))?;
     ensure_supported(&client).await?;
     Ok(client)
 }

@@ -1,4 +1,4 @@
-//! Finds the cluster as kubectl does.
+//! Finds the cluster in a kubeconfig, or else in the pod.
 
 use std::{env, path::PathBuf, time::Duration};
 
@@ -32,6 +32,8 @@ pub struct FoundCluster {
     pub context: String,
     /// The name of the user in the kubeconfig.
     pub user: String,
+    /// Where all this is from, for messages, such as `the kubeconfig /etc/config`.
+    pub source: String,
 }
 
 impl ClusterChoice {
@@ -40,15 +42,18 @@ impl ClusterChoice {
     /// # Errors
     /// When there is no such cluster. An invalid kubeconfig never leads to another cluster.
     pub async fn find(&self, agent: &str) -> Result<FoundCluster> {
-        let file = self.read()?;
+        let paths = self.paths();
+        let file = read(&paths)?;
         let context = self.context.clone().filter(|name| !name.is_empty()).or(file.current_context.clone());
         let mut found = if let Some(context) = context {
-            of_context(file, context).await?
+            let source = format!("the kubeconfig {}", few(paths.iter().map(|path| path.display()), 3, ", "));
+            of_context(file, context, source).await?
         } else {
             let config = if self.kubeconfig.is_none() { Config::incluster().ok() } else { None };
             let config = config
                 .context("cannot find a cluster: set KUBECONFIG to a file with a current context, or run in a pod")?;
-            FoundCluster { config, context: String::new(), user: "the ServiceAccount of this pod".to_owned() }
+            let user = "the ServiceAccount of this pod".to_owned();
+            FoundCluster { config, context: String::new(), source: user.clone(), user }
         };
         let config = &mut found.config;
         config.default_retry = false;
@@ -59,26 +64,33 @@ impl ClusterChoice {
         Ok(found)
     }
 
-    fn read(&self) -> Result<Kubeconfig> {
+    fn paths(&self) -> Vec<PathBuf> {
+        if let Some(file) = &self.kubeconfig {
+            return vec![file.clone()];
+        }
         let mut files: Vec<PathBuf> = match env::var_os("KUBECONFIG").filter(|list| !list.is_empty()) {
             Some(list) => env::split_paths(&list).collect(),
             None => env::home_dir().map(|home| home.join(".kube/config")).into_iter().collect(),
         };
         files.retain(|file| file.exists());
-        self.kubeconfig.clone().map_or(files, |file| vec![file]).iter().try_fold(Kubeconfig::default(), |all, path| {
-            let mut next = Kubeconfig::read_from(path).map_err(|error| {
-                let why =
-                    if let KubeconfigError::ReadConfig(why, _) = &error { why.to_string() } else { error.to_string() };
-                // Further lines would show the file, which holds credentials.
-                anyhow!("cannot read the kubeconfig {}: {}", path.display(), why.lines().next().unwrap_or_default())
-            })?;
-            next.current_context.take_if(|name| name.is_empty());
-            Ok(all.merge(next)?)
-        })
+        files
     }
 }
 
-async fn of_context(file: Kubeconfig, context: String) -> Result<FoundCluster> {
+fn read(paths: &[PathBuf]) -> Result<Kubeconfig> {
+    paths.iter().try_fold(Kubeconfig::default(), |all, path| {
+        let mut next = Kubeconfig::read_from(path).map_err(|error| {
+            let why =
+                if let KubeconfigError::ReadConfig(why, _) = &error { why.to_string() } else { error.to_string() };
+            // Further lines would show the file, which holds credentials.
+            anyhow!("cannot read the kubeconfig {}: {}", path.display(), why.lines().next().unwrap_or_default())
+        })?;
+        next.current_context.take_if(|name| name.is_empty());
+        all.merge(next).with_context(|| format!("cannot use the kubeconfig {}", path.display()))
+    })
+}
+
+async fn of_context(file: Kubeconfig, context: String, source: String) -> Result<FoundCluster> {
     let named_context = file.contexts.iter().find(|named| named.name == context);
     let entry = named_context.and_then(|named| named.context.clone()).with_context(|| {
         let known = few(file.contexts.iter().map(|named| &named.name), 10, ", ");
@@ -88,10 +100,11 @@ async fn of_context(file: Kubeconfig, context: String) -> Result<FoundCluster> {
         file.clusters.iter().find(|named| named.name == entry.cluster).and_then(|named| named.cluster.as_ref());
     let has_proxy = cluster.and_then(|cluster| cluster.proxy_url.as_ref()).is_some_and(|url| !url.is_empty());
     let options = KubeConfigOptions { context: Some(context.clone()), ..KubeConfigOptions::default() };
-    let mut config =
-        Config::from_custom_kubeconfig(file, &options).await.map_err(|why| anyhow!("context {context}: {why}"))?;
+    let mut config = Config::from_custom_kubeconfig(file, &options)
+        .await
+        .map_err(|why| anyhow!("context {context} of {source}: {why}"))?;
     if !has_proxy {
         config.proxy_url = proxy::for_server(&config.cluster_url, |name| env::var(name).ok())?;
     }
-    Ok(FoundCluster { config, context, user: entry.user.unwrap_or_default() })
+    Ok(FoundCluster { config, context, user: entry.user.unwrap_or_default(), source })
 }

@@ -1,6 +1,6 @@
 //! The layers between a client and its sockets: credentials, timeouts, TLS and the proxy.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Instant};
 
 use anyhow::{Context, Result, bail};
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -33,7 +33,7 @@ use tower::{
     util::{BoxCloneSyncService, BoxService},
 };
 
-use super::{UNUSABLE, exec, tls};
+use super::{UNUSABLE, exec, tls, token_file::TokenFile};
 use crate::{retry_after::KeepRetryAfter, sentence, trim::TrimAnswers};
 
 type Transport = BoxService<Request<Body>, Response<UnsyncBoxBody<Bytes, BoxError>>, BoxError>;
@@ -67,6 +67,7 @@ where
 {
     let mut config = config.clone();
     let plugin = take_plugin(&mut config)?;
+    let token_file = take_token_file(&mut config)?;
 
     let sockets = through_proxy(&config, Connector::new(tcp.map_err(Into::into)))?;
     let mut connector = TimeoutConnector::new(tls::over(&config, sockets).context(UNUSABLE)?);
@@ -84,19 +85,21 @@ where
     let send = move |mut request: Request<Body>| {
         let http = http.clone();
         let plugin = plugin.clone();
+        let token = token_file.as_ref().map(|file| file.token(Instant::now()));
         let server = server.clone();
         let explain = move |error: legacy::Error| -> BoxError {
             if error.is_connect() { Box::new(NotConnected { server, error }) } else { error.into() }
         };
         async move {
+            if let Some(token) = &token {
+                authorize(&mut request, token)?;
+            }
             let Some(plugin) = plugin else { return http.request(request).await.map_err(explain) };
 
             let plugin_to_run = plugin.clone();
             let credential = spawn_blocking(move || exec::credential(&plugin_to_run)).await??;
             let token = credential.token.unwrap_or_default();
-            let mut authorization = HeaderValue::try_from(format!("Bearer {token}"))?;
-            authorization.set_sensitive(true);
-            request.headers_mut().insert(AUTHORIZATION, authorization);
+            authorize(&mut request, &token)?;
 
             let response = http.request(request).await.map_err(explain)?;
             if response.status() == StatusCode::UNAUTHORIZED {
@@ -114,6 +117,22 @@ where
         .layer(config.extra_headers_layer().context(UNUSABLE)?)
         .service_fn(send);
     Ok(BoxService::new(service))
+}
+
+fn authorize(request: &mut Request<Body>, token: &str) -> Result<(), BoxError> {
+    let mut authorization = HeaderValue::try_from(format!("Bearer {token}"))?;
+    authorization.set_sensitive(true);
+    request.headers_mut().insert(AUTHORIZATION, authorization);
+    Ok(())
+}
+
+/// Takes the token file out of `config`, unless kube prefers another credential to it.
+fn take_token_file(config: &mut Config) -> Result<Option<Arc<TokenFile>>> {
+    let user = &mut config.auth_info;
+    if user.token.is_some() || user.password.is_some() || user.auth_provider.is_some() {
+        return Ok(None);
+    }
+    user.token_file.take().map(|path| TokenFile::open(path.into()).map(Arc::new)).transpose()
 }
 
 /// Runs the credential plugin, and puts its certificate into `config`. Returns the plugin if it gives tokens.
