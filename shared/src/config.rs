@@ -127,17 +127,22 @@ impl Config {
     /// # Errors
     /// The first syntax error, with its position.
     pub fn parse(text: &str) -> Result<Self, ConfigError> {
-        let nothing = text.lines().all(|line| line.trim().is_empty() || line.trim_start().starts_with('#'));
-        if nothing {
-            return Ok(Self::default());
-        }
-        serde_saphyr::from_str(text).map_err(|error| {
+        let documents: Vec<Option<Self>> = serde_saphyr::from_multiple(text).map_err(|error| {
             // The first line has the error and its position. The other lines are an excerpt of the file.
             let text = error.to_string();
-            ConfigError::Syntax(
-                text.lines().next().unwrap_or("not YAML").trim().trim_start_matches("error: ").to_owned(),
-            )
-        })
+            let cause = text.lines().next().unwrap_or("not YAML").trim().trim_start_matches("error: ");
+            ConfigError::Syntax(match cause.split_once("cannot deserialize null") {
+                Some((position, _)) => format!("{position}this key has no value; give it one, or remove the key"),
+                None => cause.to_owned(),
+            })
+        })?;
+
+        let mut documents = documents.into_iter().flatten();
+        let config = documents.next().unwrap_or_default();
+        if documents.next().is_some() {
+            return Err(ConfigError::Syntax("there are several YAML documents; put all settings into one".to_owned()));
+        }
+        Ok(config)
     }
 
     /// Validates the configuration.
@@ -229,5 +234,21 @@ mod tests {
         assert!(!none.is_reserved("payments"));
         let one = settings("scope: { allowReserved: [kube-extra] }");
         assert!(!one.is_reserved("kube-extra") && one.is_reserved("kube-system"));
+    }
+
+    #[test]
+    fn empty_documents_do_not_count() {
+        for text in ["instance: blue\n---\n", "# a\n---\n# b\n---\ninstance: blue\n"] {
+            assert_eq!(Config::parse(text).unwrap().instance, "blue", "{text}");
+        }
+    }
+
+    #[test]
+    fn a_second_document_or_a_key_without_a_value_says_what_to_do() {
+        let error = |text: &str| Config::parse(text).map(drop).unwrap_err().to_string();
+        assert!(error("instance: a\n---\ninstance: b\n").ends_with("put all settings into one"));
+        assert!(
+            error("instance:\n").ends_with("line 1 column 9: this key has no value; give it one, or remove the key")
+        );
     }
 }
