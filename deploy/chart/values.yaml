@@ -309,7 +309,7 @@ networkPolicy:
   # The sources of the API server's requests to the webhook and the audit port, as a list of NetworkPolicyPeer, such as { ipBlock: { cidr:
   # 10.0.0.0/28 } }. By default, all pods can reach the webhook. If the addresses are wrong, classes cannot be written.
   admissionFrom: []
-  # Who can read metrics and /debug/scope, as a list of NetworkPolicyPeer. By default, all pods can.
+  # Who can read metrics, as a list of NetworkPolicyPeer. By default, all pods can.
   metricsFrom: []
 
 podDisruptionBudget:

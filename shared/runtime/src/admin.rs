@@ -1,6 +1,6 @@
 //! The admin port: `/livez`, `/readyz`, `/metrics` and further routes of the process, over plain HTTP.
 
-use std::sync::Arc;
+use std::{net::SocketAddr, sync::Arc};
 
 use axum::{
     Router,
@@ -50,7 +50,8 @@ pub async fn serve_admin(
         .route("/metrics", get(metrics))
         .with_state(Admin { readiness, registry })
         .merge(further);
-    axum::serve(listener, router).with_graceful_shutdown(async move { shutdown.cancelled().await }).await?;
+    let service = router.into_make_service_with_connect_info::<SocketAddr>();
+    axum::serve(listener, service).with_graceful_shutdown(async move { shutdown.cancelled().await }).await?;
     Ok(())
 }
 

@@ -1,6 +1,6 @@
 {{- range $component := include "nsclass.components" . | splitList " " -}}
 ---
-# The port has metrics and /debug/scope.
+# The port has the metrics.
 apiVersion: v1
 kind: Service
 metadata:

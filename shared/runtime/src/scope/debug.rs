@@ -1,8 +1,10 @@
 //! `/debug/scope` shows the scope as this process sees it (scope.md S50).
 
+use std::net::SocketAddr;
+
 use axum::{
     Router,
-    extract::{RawQuery, State},
+    extract::{ConnectInfo, RawQuery, State},
     http::{StatusCode, header},
     response::{IntoResponse, Response},
     routing::get,
@@ -25,7 +27,18 @@ impl Scope {
 }
 
 /// `?namespace=NAME` shows one namespace. `?after=NAME&limit=N` shows a page of all namespaces, sorted by name.
-async fn show(State(scope): State<Scope>, RawQuery(query): RawQuery) -> Response {
+///
+/// Every pod can reach the admin port, and must not learn the names of namespaces there.
+async fn show(
+    State(scope): State<Scope>,
+    ConnectInfo(client): ConnectInfo<SocketAddr>,
+    RawQuery(query): RawQuery,
+) -> Response {
+    if !client.ip().to_canonical().is_loopback() {
+        return (StatusCode::FORBIDDEN, "this page is served only on loopback; use kubectl port-forward\n")
+            .into_response();
+    }
+
     match Query::parse(query.as_deref().unwrap_or_default()) {
         Ok(query) => {
             let body = format!("{:#}\n", page(&scope, &query));
@@ -158,5 +171,17 @@ mod tests {
     fn s50_an_invalid_query_is_refused() {
         insta::assert_snapshot!(Query::parse("limit=0").unwrap_err(), @r#"limit: "0" is not a number from 1 to 5000"#);
         insta::assert_snapshot!(Query::parse("name=a").unwrap_err(), @r#"unknown parameter "name=a"; use namespace=NAME, after=NAME or limit=NUMBER"#);
+    }
+
+    #[tokio::test]
+    async fn s50_only_a_client_on_loopback_gets_the_page() {
+        let status_for = async |client: &str| {
+            show(State(scope()), ConnectInfo(client.parse().unwrap()), RawQuery(None)).await.status()
+        };
+
+        assert_eq!(status_for("127.0.0.1:1").await, StatusCode::OK);
+        // A socket for both versions of IP gives the same client this address.
+        assert_eq!(status_for("[::ffff:127.0.0.1]:1").await, StatusCode::OK);
+        assert_eq!(status_for("192.0.2.1:1").await, StatusCode::FORBIDDEN);
     }
 }
