@@ -114,6 +114,15 @@ pub fn names(entry: &str, kind: &GroupKind, name: &str) -> bool {
     word.eq_ignore_ascii_case(&kind.kind) && group == kind.group
 }
 
+/// Whether `entry` looks like a slip in writing the entry `meant`: a typo, another word for its kind, or a missing comma.
+pub fn is_slip_of(entry: &str, meant: &str) -> bool {
+    let has_similar_kind = match (entry.split_once('/'), meant.split_once('/')) {
+        (Some((word, name)), Some((kind, meant_name))) => name == meant_name && resembles_kind(word, kind),
+        _ => false,
+    };
+    has_similar_kind || distance(entry, meant).is_some() || entry.split_whitespace().any(|word| word == meant)
+}
+
 /// The kind of an item, and the template for the names of its objects.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct ItemName {

@@ -5,14 +5,14 @@
 use std::sync::Arc;
 
 use nsclass_shared::{
-    api::{Adoption, BindingStatus},
-    class::exception::Exceptions,
+    api::{Adoption, BindingStatus, Exception, ExceptionState},
+    class::exception::{Exceptions, is_slip_of, names},
     identity::GroupKind,
 };
 
 use crate::{
     inventory::exceptions::{names_object, released},
-    namespace::input::observed::{ClassState, Rendering},
+    namespace::input::observed::{ClassState, Rendering, Waiting},
 };
 
 /// What the namespace should have, without its exceptions. `status` is that of its binding.
@@ -61,4 +61,82 @@ pub(super) fn without_exceptions(
         }
     }
     class
+}
+
+/// Keeps each active exception whose entry is now mistyped. Otherwise the typo would overwrite what a team has made of
+/// its object. An entry that names an item of the class is no typo.
+pub(super) fn keep_mistyped(exceptions: &mut Exceptions, class: Option<&ClassState>, status: Option<&BindingStatus>) {
+    let rendering = if let Some(ClassState::Accepted(_, rendering)) = class { Some(rendering) } else { None };
+    let names_an_item = |entry: &str| {
+        rendering.is_some_and(|rendering| {
+            let mut objects = rendering.desired.iter().chain(&rendering.account);
+            let is_named = |item: &Waiting| item.name.as_ref().is_some_and(|name| names(entry, &item.kind, name));
+            objects.any(|object| names_object(entry, &object.identity)) || rendering.waiting.iter().any(is_named)
+        })
+    };
+
+    let recorded = status.into_iter().flat_map(|status| &status.exceptions);
+    let mut kept = Vec::new();
+    for Exception { object, .. } in recorded.filter(|exception| exception.state == ExceptionState::Active) {
+        if exceptions.entries.contains_key(object) || exceptions.over.contains(object) {
+            continue;
+        }
+        let slip = exceptions.entries.iter().find(|(entry, _)| is_slip_of(entry, object) && !names_an_item(entry));
+        kept.extend(slip.map(|(_, end)| (object.clone(), *end)));
+    }
+    exceptions.entries.extend(kept);
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use jiff::Timestamp;
+    use nsclass_shared::{identity::GroupKind, names::EXCEPT_ANNOTATION, reason::Reason};
+
+    use super::*;
+    use crate::catalog::ClassFacts;
+
+    #[test]
+    fn c77_a_typo_ends_no_exception() {
+        struct Case {
+            name: &'static str,
+            annotation: &'static str,
+            stays: bool,
+        }
+        let quota = GroupKind { group: String::new(), kind: "ResourceQuota".into() };
+        let item = |name: &str| Waiting {
+            kind: quota.clone(),
+            name: Some(name.into()),
+            reason: Reason::RenderFailed,
+            message: String::new(),
+            withdrawn: false,
+            last: None,
+        };
+        let rendering = Rendering { waiting: vec![item("compute"), item("compute2")], ..Rendering::default() };
+        let class = ClassState::Accepted(ClassFacts::default(), rendering.into());
+        let active = Exception {
+            object: "ResourceQuota/compute".into(),
+            state: ExceptionState::Active,
+            left_out: None,
+            until: None,
+        };
+        let status = BindingStatus { exceptions: vec![active], ..BindingStatus::default() };
+
+        for Case { name, annotation, stays } in [
+            Case { name: "a typo in the name", annotation: "ResourceQuota/comptue", stays: true },
+            Case { name: "the short name of the kind", annotation: "quota/compute", stays: true },
+            Case { name: "a missing comma", annotation: "ResourceQuota/compute LimitRange/defaults", stays: true },
+            Case { name: "the entry is removed", annotation: "", stays: false },
+            Case { name: "a similar entry names another item", annotation: "ResourceQuota/compute2", stays: false },
+            Case { name: "another entry waits for its item", annotation: "LimitRange/defaults", stays: false },
+        ] {
+            let annotations = BTreeMap::from([(EXCEPT_ANNOTATION.to_owned(), annotation.to_owned())]);
+            let mut exceptions = Exceptions::of(&BTreeMap::new(), &annotations, Timestamp::UNIX_EPOCH);
+
+            keep_mistyped(&mut exceptions, Some(&class), Some(&status));
+
+            assert_eq!(exceptions.covers(&quota, "compute"), stays, "{name}");
+        }
+    }
 }

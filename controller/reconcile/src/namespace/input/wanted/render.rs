@@ -13,7 +13,7 @@ use super::{RuntimeFacts, Wanted, suspension};
 use crate::{
     catalog::{Successor, is_deselected, successor},
     namespace::input::{
-        exceptions::without_exceptions,
+        exceptions::{keep_mistyped, without_exceptions},
         observed::{ClassState, NamespaceFacts, NamespaceState, Observed, Rendering, Waiting, allows_removals},
         own::OwnRevision,
         situation::{
@@ -58,8 +58,9 @@ impl Wanted<'_> {
         let own_revision = if applied_class.is_none() { self.own.as_ref() } else { None };
         let mut own_access = own_revision.and_then(|own| self.own_access(own, lookups, latest.as_deref()));
 
-        let exceptions = self.exceptions(lookups, now);
+        let mut exceptions = self.exceptions(lookups, now);
         let status = subject.binding.and_then(|binding| binding.status.as_ref());
+        keep_mistyped(&mut exceptions, requested.state.as_ref().map(|(_, state)| state), status);
         let state = requested.state.map(|(name, state)| (name, without_exceptions(&exceptions, state, status)));
         let observed = self.observed(state, own_revision, lookups, runtime, now);
 
