@@ -98,11 +98,6 @@ impl WorkQueue {
         self.keys().is_followed(key)
     }
 
-    /// See [`Keys::next_urgent`].
-    pub(crate) fn next_urgent(&self, count: usize) -> Vec<String> {
-        self.keys().next_urgent(count)
-    }
-
     /// See [`Keys::is_urgent`].
     pub(crate) fn is_urgent(&self, key: &str) -> bool {
         self.keys().is_urgent(key)

@@ -21,14 +21,11 @@ use crate::{
     state::{context::Context, failed_writes::Write},
 };
 
-/// How many waiting namespaces are asked whether they are new.
-const LOOK_AHEAD: usize = 8;
-
 /// Writes a binding that only confirms a success. While other namespaces wait for the same change, it is written later,
 /// so that the change reaches all of them sooner (class.md C31).
 pub(super) async fn write_or_defer(context: &Context, binding: &Arc<NamespaceClassBinding>) -> Outcome {
     let name = binding.name_any();
-    let others_wait = context.namespace_queue.is_followed(&name) || is_in_burst(context, &name);
+    let others_wait = context.namespace_queue.is_followed(&name);
     // A deferred binding looks like a success, so it would hide that the last write has failed.
     if others_wait && !context.failed_writes().contains(Write::Binding, &name) {
         let is_deferred = context.bindings.defer(binding);
@@ -38,20 +35,6 @@ pub(super) async fn write_or_defer(context: &Context, binding: &Arc<NamespaceCla
         }
     }
     write(context, binding).await
-}
-
-/// Whether this namespace is new, and other new ones wait for their first objects. A team waits for a claimed namespace, so
-/// that one never counts as part of a burst.
-fn is_in_burst(context: &Context, name: &str) -> bool {
-    let is_new = |namespace: &str| {
-        let has_revision =
-            |binding: &NamespaceClassBinding| binding.status.as_ref().is_some_and(|status| status.revision.is_some());
-        context.bindings.read(namespace, has_revision) != Some(true)
-    };
-    let is_claimed =
-        context.namespace(name).is_some_and(|namespace| namespace.labels().contains_key(names::HOME_LABEL));
-    let has_no_binding = |other: &String| matches!(context.bindings.get(other), Ok(None));
-    !is_claimed && is_new(name) && context.namespace_queue.next_urgent(LOOK_AHEAD).iter().any(has_no_binding)
 }
 
 /// Creates or replaces a binding, and updates the cache of bindings.

@@ -113,11 +113,6 @@ impl Keys {
         matches!(self.working.get(key), Some(Lane::Flow(flow)) if self.flows.contains_key(flow))
     }
 
-    /// The next few urgent keys.
-    pub(super) fn next_urgent(&self, count: usize) -> Vec<String> {
-        self.urgent.iter().take(count).cloned().collect()
-    }
-
     /// Whether this key is being processed because of a change of a single object.
     pub(super) fn is_urgent(&self, key: &str) -> bool {
         self.working.get(key) == Some(&Lane::Urgent)
