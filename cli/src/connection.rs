@@ -109,10 +109,15 @@ async fn refresh_with_kubectl() {
 
 /// Connects to the cluster, and checks its version.
 pub(crate) async fn connect() -> Result<Client> {
-    let found = find().await?;
-    let client = client(found.config.clone()).with_context(|| format!("cannot use {}", found.source))?;
+    let client = unchecked_client().await?;
     ensure_supported(&client).await?;
     Ok(client)
+}
+
+/// A client for the cluster, which has sent no request yet.
+pub(crate) async fn unchecked_client() -> Result<Client> {
+    let found = find().await?;
+    client(found.config.clone()).with_context(|| format!("cannot use {}", found.source))
 }
 
 /// A client that keeps to `--request-timeout`, and waits for a busy API server.

@@ -14,8 +14,9 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
     // The URL of a proxy can have a password.
     let proxy = config.proxy_url.as_ref().and_then(|url| url.host()).map(|host| format!(", through the proxy {host}"));
     let other = config.auth_info.impersonate.as_ref().map(|user| format!(", acting as {user}"));
+    let source = if cluster.context.is_empty() { String::new() } else { format!(" in {}", cluster.source) };
     format!(
-        "{what}\n  Server: {}{context}{}\n  User:   {}{}\n  Remedy: {}.",
+        "{what}\n  Server: {}{context}{}\n  User:   {}{source}{}\n  Remedy: {}.",
         server.trim_end_matches('/'),
         proxy.unwrap_or_default(),
         cluster.user,

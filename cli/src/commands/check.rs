@@ -59,7 +59,7 @@ pub(crate) struct Check {
 
 pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
-        let client = connection::client(connection::find().await?.config.clone())?;
+        let client = connection::unchecked_client().await?;
         let version = client.apiserver_version().await.context("cannot read the version of Kubernetes")?.git_version;
 
         let mut report = Report::new(out);
