@@ -12,10 +12,11 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- end -}}
 {{- end -}}
 
-{{- /* A release that is installed already has a name that its cluster accepts. */ -}}
+{{- /* A release that is installed already has a name that its cluster accepts. From Kubernetes 1.36, a Service can begin with a digit. */ -}}
 {{- define "nsclass.refuse.name" -}}
 {{- $service := include "nsclass.webhookName" . -}}
-{{- if and .Release.IsInstall (not (regexMatch "^[a-z][-a-z0-9]*$" $service)) -}}
+{{- $first := ternary "a-z0-9" "a-z" (semverCompare ">=1.36.0-0" .Capabilities.KubeVersion.Version) -}}
+{{- if and .Release.IsInstall (not (regexMatch (printf "^[%s][-a-z0-9]*$" $first) $service)) -}}
 {{- fail (printf "fullnameOverride: the Service would be named %q, which is not valid; set fullnameOverride to a name that begins with a letter, and has only lower-case letters, digits and dashes" $service) -}}
 {{- end -}}
 {{- end -}}

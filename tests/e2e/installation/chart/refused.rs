@@ -1,6 +1,7 @@
 //! Values that the chart refuses, each with one sentence.
 
 use anyhow::{Result, ensure};
+use nsclass_testkit::helm::CHART;
 
 use crate::installation::chart::stage::helm;
 
@@ -91,7 +92,13 @@ fn c49_wildcard_permissions_are_refused() {
 
 #[test]
 fn a_release_that_gives_no_valid_name_of_a_service_needs_another_prefix() -> Result<()> {
-    let said = helm()?.template_as(["123", "nsclass-system"], &[])?;
+    let helm = helm()?;
+    let template_for = |version: &str| helm.run(["template", "123", CHART, "--kube-version", version]);
+    template_for("1.36.0")?.ok()?;
+
+    let said = template_for("1.35.0")?;
     ensure!(!said.is_success && said.complaints.contains("set fullnameOverride"), "{}", said.complaints);
-    helm()?.template_as(["123", "nsclass-system"], &[r#"fullnameOverride="nsclass""#])?.ok().map(drop)
+    helm.run(["template", "123", CHART, "--kube-version", "1.35.0", "--set", "fullnameOverride=nsclass"])?
+        .ok()
+        .map(drop)
 }
