@@ -19,6 +19,15 @@ pub(super) struct Advice {
     pub(super) commands: Vec<String>,
 }
 
+/// The class that these namespaces probably meant. A class that has given objects was deleted, and not mistyped.
+fn class_meant<'c>(cluster: &'c Cluster, class: &str, namespaces: &[&str]) -> Option<&'c str> {
+    let mut known = namespaces.iter().filter_map(|name| cluster.namespace(name));
+    if known.any(|namespace| namespace.has_objects_of_class) {
+        return None;
+    }
+    nearest(class, cluster.classes.by_name.keys().map(String::as_str))
+}
+
 /// For the reason and the message of the condition `Ready` of these namespaces. There is at least one.
 pub(super) fn of_namespaces(
     cluster: &Cluster,
@@ -38,16 +47,13 @@ pub(super) fn of_namespaces(
 
     let reason = Reason::named(reason)?;
     let label = |class: &str| set_key("label", namespaces, &format!("{CLASS_LABEL}={class}"));
-    // A class that has given objects was deleted, not mistyped.
-    let is_mistyped =
-        || namespaces.iter().all(|name| cluster.namespace(name).is_none_or(|it| !it.has_objects_of_class));
-    let meant = || nearest(class, cluster.classes.by_name.keys().map(String::as_str)).filter(|_| is_mistyped());
+    let class_meant = class_meant(cluster, class, namespaces);
     let back_to_class = label(class);
     let class = shell(class);
     let namespace = shell(namespace);
     let command = match reason {
         Reason::BindingRecorded | Reason::Applying | Reason::NamespaceTerminating => None,
-        Reason::ClassNotFound => Some(meant().map_or_else(|| "kubectl get namespaceclasses".to_owned(), label)),
+        Reason::ClassNotFound => Some(class_meant.map_or_else(|| "kubectl get namespaceclasses".to_owned(), label)),
         Reason::ClassInvalid
         | Reason::DuplicateResource
         | Reason::GVKDenied

@@ -16,6 +16,7 @@ use crate::{
     explanation::objects::InspectedObject,
     output::{Output, Style},
     preview::{classes::Classes, reader::Reader},
+    secrets::DATA_FIELDS,
     words,
 };
 
@@ -109,8 +110,7 @@ pub(super) fn print(
 }
 
 fn is_secret_data(identity: &ObjectIdentity, path: &FieldPath) -> bool {
-    identity.group_kind().is("", "Secret")
-        && ["data", "stringData"].iter().any(|field| path.to_string().starts_with(field))
+    identity.group_kind().is("", "Secret") && DATA_FIELDS.iter().any(|field| path.to_string().starts_with(field))
 }
 
 /// Adds every scalar, empty map and empty list in `value` to `leaves`, with its path. `path` is the path of `value`.

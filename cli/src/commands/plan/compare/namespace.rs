@@ -47,6 +47,7 @@ use crate::{
         existing::ExistingObjects,
         simulation::{self, Simulation},
     },
+    secrets::DATA_FIELDS,
 };
 
 /// The cluster before and after a change.
@@ -496,7 +497,7 @@ fn content(mut manifest: Value, sign: char) -> String {
 
 /// Replaces the values of Secrets, as `kubectl diff` does.
 fn hide_secrets(old: &mut Value, new: &mut Value) {
-    for field in ["data", "stringData"] {
+    for field in DATA_FIELDS {
         let before = old[field].clone();
         let after = new[field].clone();
         for (secret, other, mark) in [(&mut *old, &after, "before"), (&mut *new, &before, "after")] {
