@@ -110,6 +110,11 @@ pub(crate) fn in_words(permissions: &BTreeSet<Permission<'_>>) -> Vec<String> {
 pub(crate) struct Rules<'a>(Vec<&'a Value>);
 
 impl<'a> Rules<'a> {
+    /// Those that the manifest of a role lists.
+    pub(crate) fn of(role: &'a Value) -> Self {
+        Self(role["rules"].as_array().into_iter().flatten().collect())
+    }
+
     /// What these rules give, and the `others` do not. `None` beyond [`MAX_PERMISSIONS`].
     pub(crate) fn without(&self, others: &Rules<'_>) -> Option<BTreeSet<Permission<'a>>> {
         let changed: Vec<&Value> = self.0.iter().copied().filter(|rule| !others.0.contains(rule)).collect();
@@ -127,7 +132,7 @@ impl<'a> Rules<'a> {
         Some(permissions)
     }
 
-    fn give(&self, permission: Permission<'_>) -> bool {
+    pub(crate) fn give(&self, permission: Permission<'_>) -> bool {
         self.0.iter().any(|rule| permission.is_given_by(rule))
     }
 }

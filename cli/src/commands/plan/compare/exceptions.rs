@@ -19,6 +19,7 @@ use crate::{
     guardrails::{
         grant::{Grant, is_role},
         object::reduced,
+        permissions::{Rules, in_words},
     },
     preview::classes::{Classes, class_of},
 };
@@ -64,14 +65,40 @@ pub(super) fn compare(report: &mut Report, cluster: &Cluster, edit: &Edit, [now,
         for object in objects.into_iter().filter(|object| had_class && differs(old.get(object), new.get(object))) {
             note(&mut report.exceptions.not_reached, object.readable());
 
-            let taken = &access(object, old.get(object)) - &access(object, new.get(object));
+            let item = Item { object, old: old.get(object), new: new.get(object) };
+            let taken = item.taken_away(item.old);
             if !taken.is_empty() {
                 report.protection.needs.insert(object.kind.clone());
-                if let Some(words) = kept(object, taken, cluster, edit) {
+                if let Some(words) = kept(&item, taken, cluster, edit) {
                     note(&mut report.exceptions.kept_access, words);
                 }
             }
         }
+    }
+}
+
+/// What the class would give an excepted object, before and after the change.
+struct Item<'a> {
+    object: &'a ObjectIdentity,
+    old: Option<&'a Arc<Value>>,
+    new: Option<&'a Arc<Value>>,
+}
+
+impl Item<'_> {
+    /// The access that the change takes from the item, as far as the manifest `holder` gives it, in words.
+    fn taken_away(&self, holder: Option<&Arc<Value>>) -> Vec<String> {
+        let manifests = [self.old, self.new, holder];
+        if !is_role(self.object) {
+            let [old, new, held] = manifests.map(|manifest| access(self.object, manifest));
+            return old.difference(&new).filter(|access| held.contains(*access)).cloned().collect();
+        }
+
+        let [old, new, held] = manifests.map(|role| role.map(|role| Rules::of(role)).unwrap_or_default());
+        let Some(mut taken) = old.without(&new) else {
+            return vec!["more permissions than can be compared".to_owned()];
+        };
+        taken.retain(|permission| held.give(*permission));
+        in_words(&taken)
     }
 }
 
@@ -82,28 +109,23 @@ fn differs(old: Option<&Arc<Value>>, new: Option<&Arc<Value>>) -> bool {
 }
 
 /// What an object still gives of the access that is `taken` from its item, in words. Files need not have the object.
-fn kept(object: &ObjectIdentity, taken: BTreeSet<String>, cluster: &Cluster, edit: &Edit) -> Option<String> {
+fn kept(item: &Item<'_>, taken: Vec<String>, cluster: &Cluster, edit: &Edit) -> Option<String> {
+    let object = item.object;
     let (verb, kept) = match (edit.objects.get(object), cluster.objects.get(object)) {
-        (Some(of_files), _) => ("keeps", &taken & &access(object, of_files.as_ref())),
+        (Some(of_files), _) => ("keeps", item.taken_away(of_files.as_ref())),
         (None, None) if cluster.is_from_files => ("may keep", taken),
-        (None, live) => ("keeps", &taken & &access(object, live)),
+        (None, live) => ("keeps", item.taken_away(live)),
     };
     let kept = first_few(kept, "; ");
     (!kept.is_empty()).then(|| format!("the exception {} {verb} what the change takes away: {kept}", object.readable()))
 }
 
-/// Each role, permission or peer that a manifest gives, in words.
+/// Each role or peer that a manifest gives, in words.
 fn access(object: &ObjectIdentity, manifest: Option<&Arc<Value>>) -> BTreeSet<String> {
     let Some(manifest) = manifest.map(|manifest| reduced(object, manifest)) else { return BTreeSet::new() };
     let mut all = BTreeSet::new();
     if is_role_binding(object) {
         all.extend(Grant::all_in(&manifest).into_iter().map(|Grant { subject, role }| format!("{role} of {subject}")));
-    } else if is_role(object) {
-        for rule in elements(&manifest["rules"]) {
-            for resource in texts(&rule["resources"]) {
-                all.extend(texts(&rule["verbs"]).map(|verb| format!("{verb} on {resource}")));
-            }
-        }
     } else if object.kind == "NetworkPolicy" {
         for (direction, field) in [("ingress", "from"), ("egress", "to")] {
             for rule in elements(&manifest["spec"][direction]) {
@@ -119,8 +141,4 @@ fn access(object: &ObjectIdentity, manifest: Option<&Arc<Value>>) -> BTreeSet<St
 
 fn elements(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
-}
-
-fn texts(list: &Value) -> impl Iterator<Item = &str> {
-    elements(list).filter_map(Value::as_str)
 }

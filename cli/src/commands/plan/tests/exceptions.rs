@@ -78,3 +78,20 @@ fn c77_access_that_an_exception_keeps_is_the_first_loss_if_the_live_object_has_i
     let (is_named, losses) = found((UNTIL, "RoleBinding/editors=1960-01-01T00:00:00Z"), &["vendor"]);
     assert!(!is_named && !losses.contains("exception"), "{losses}");
 }
+
+#[test]
+fn c77_an_excepted_role_keeps_a_permission_also_through_a_wildcard() {
+    let role = |verbs: &[&str]| {
+        let rule = json!({ "apiGroups": [""], "resources": ["secrets"], "verbs": verbs });
+        json!({ "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": { "name": "ops" }, "rules": [rule] })
+    };
+    let mut cluster = Cluster::settled(&[with(&[role(&["get", "delete"])])], vec![vault(Some((EXCEPT, "Role/ops")))]);
+    let mut live_role = role(&["*"]);
+    live_role["metadata"]["namespace"] = json!("vault");
+    cluster.objects.insert(identity(&live_role).unwrap(), live_role.into());
+
+    let report = cluster.plan(&edit(with(&[role(&["get"])])));
+
+    let kept: Vec<&String> = report.exceptions.kept_access.keys().collect();
+    assert_eq!(kept, ["the exception Role ops keeps what the change takes away: delete on secrets"]);
+}
