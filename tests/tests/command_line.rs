@@ -5,6 +5,7 @@ mod connection;
 mod credentials;
 mod files;
 mod proxies;
+mod requests;
 
 use std::{collections::BTreeSet, fs, path::PathBuf};
 

@@ -10,7 +10,7 @@ mod groups;
 mod keys;
 mod lists;
 pub(super) mod namespace;
-mod reach;
+pub(super) mod reach;
 mod states;
 mod steps;
 pub(super) mod timing;

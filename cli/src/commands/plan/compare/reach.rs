@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// How the classes and the namespaces of a cluster depend on each other, before or after a change.
-pub(super) struct Reach<'a> {
+pub(crate) struct Reach<'a> {
     cluster: &'a Cluster,
     now: &'a Classes<'a>,
     /// For each class, itself and the classes that it includes.
@@ -30,7 +30,7 @@ pub(super) struct Reach<'a> {
 }
 
 impl<'a> Reach<'a> {
-    pub(super) fn new(cluster: &'a Cluster, now: &'a Classes<'a>, next: &Classes<'_>) -> Self {
+    pub(crate) fn new(cluster: &'a Cluster, now: &'a Classes<'a>, next: &Classes<'_>) -> Self {
         let mut parts = BTreeMap::new();
         let mut including: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for class in &next.names {
@@ -64,7 +64,7 @@ impl<'a> Reach<'a> {
     }
 
     /// The namespaces that an edit or the deletion of this class can change, with all that decides about them.
-    pub(super) fn of_class(&self, class: &str) -> Cluster {
+    pub(crate) fn of_class(&self, class: &str) -> Cluster {
         let including = self.including.get(class).into_iter().flatten();
         let mut positions: BTreeSet<usize> =
             including.clone().filter_map(|class| self.namespaces_of.get(class)).flatten().copied().collect();

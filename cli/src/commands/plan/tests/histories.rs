@@ -17,7 +17,7 @@ use proptest::sample::select;
 use crate::{
     commands::plan::{
         change::{Cluster, Edit},
-        compare::compare,
+        compare::{compare, reach::Reach},
         findings::effect::{Action, Change, Effect},
         report::Report,
     },
@@ -57,7 +57,14 @@ fn plan(world: &World, name: &str, spec: &Spec) -> Report {
     let mut changed = DynamicObject::new(name, &ApiResource::erase::<NamespaceClass>(&()));
     changed.data["spec"] = spec.manifest(name);
     let edit = Edit { changed: [(name.to_owned(), changed)].into(), ..Edit::default() };
-    compare(&cluster, &edit, &environment, &existing).unwrap().0
+    let (report, next) = compare(&cluster, &edit, &environment, &existing).unwrap();
+
+    // The check for wrong orders looks only at this part of the cluster.
+    let reached = Reach::new(&cluster, &next.with(&cluster.classes), &next).of_class(name);
+    let (in_reach, _) = compare(&reached, &edit, &environment, &existing).unwrap();
+    assert_eq!(in_reach.deletions(), report.deletions());
+    assert_eq!(in_reach.lost_roles().collect::<BTreeSet<_>>(), report.lost_roles().collect());
+    report
 }
 
 /// What a plan says about the object of a thing.
