@@ -96,7 +96,7 @@ async fn controller(cp: &ControlPlane) -> Result<Identity> {
 async fn apply_all(cp: &ControlPlane, objects: &[Value]) -> Result<()> {
     let admin = cp.admin();
     let apply = async |object: &Value| apply_yaml(&admin, &object.to_string()).await.map(drop);
-    stream::iter(objects).map(|object| apply(object)).buffer_unordered(16).try_collect().await
+    stream::iter(objects).map(&apply).buffer_unordered(16).try_collect().await
 }
 
 async fn until_ready(cp: &ControlPlane, namespaces: usize) -> Result<()> {

@@ -62,8 +62,7 @@ pub(crate) async fn measure() -> Result<()> {
             let start = Instant::now();
             let failed = join_all((0..count).map(create)).await.iter().filter(|result| result.is_err()).count();
             let seconds = start.elapsed().as_secs_f64();
-            let reviews =
-                cp.audit().since(mark).await?.on("subjectaccessreviews.authorization.k8s.io").len();
+            let reviews = cp.audit().since(mark).await?.on("subjectaccessreviews.authorization.k8s.io").len();
 
             println!("figure writes.{author}_{count}_s {seconds:.2} s");
             println!("figure writes.{author}_{count}_reviews_each {:.1} reviews", reviews as f64 / count as f64);
