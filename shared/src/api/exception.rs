@@ -21,12 +21,16 @@ pub struct Exception {
     /// In a canary: the last revision that has edited the item of its object.
     #[serde(default, rename = "leftOut", skip_serializing_if = "Option::is_none")]
     pub left_out: Option<Revision>,
+    /// The annotations no longer have this entry, and it stays only because another one looks like a slip of it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub mistyped: bool,
 }
 
 impl Exception {
     /// What it does, and until when, for people.
     pub fn meaning(&self) -> String {
-        format!("{}{}", self.state.meaning(), self.end())
+        let remedy = if self.mistyped { "; its entry looks mistyped, so correct or remove that" } else { "" };
+        format!("{}{}{remedy}", self.state.meaning(), self.end())
     }
 
     /// The words ` until TIME`, or nothing.

@@ -114,13 +114,11 @@ pub fn names(entry: &str, kind: &GroupKind, name: &str) -> bool {
     word.eq_ignore_ascii_case(&kind.kind) && group == kind.group
 }
 
-/// Whether `entry` looks like a slip in writing the entry `meant`: a typo, another word for its kind, or a missing comma.
+/// Whether `entry` looks like a slip in writing the entry `meant`: it has the name of that object, or a typo of it.
 pub fn is_slip_of(entry: &str, meant: &str) -> bool {
-    let has_similar_kind = match (entry.split_once('/'), meant.split_once('/')) {
-        (Some((word, name)), Some((kind, meant_name))) => name == meant_name && resembles_kind(word, kind),
-        _ => false,
-    };
-    has_similar_kind || distance(entry, meant).is_some() || entry.split_whitespace().any(|word| word == meant)
+    let name = meant.split_once('/').map_or(meant, |(_, name)| name);
+    let mut words = entry.split(|letter: char| !letter.is_alphanumeric() && !"-.".contains(letter));
+    entry.contains(name) || distance(entry, meant).is_some() || words.any(|word| distance(word, name).is_some())
 }
 
 /// The kind of an item, and the template for the names of its objects.

@@ -15,6 +15,8 @@ use crate::{
 pub struct Exceptions {
     /// Those that are not over, each with its end if it has one. Each has the form `KIND/NAME` or `KIND.GROUP/NAME`.
     pub entries: BTreeMap<String, Option<Timestamp>>,
+    /// Those of the `entries` that the annotations now have only in a mistyped form. The reconcile adds them.
+    pub mistyped: BTreeSet<String>,
     /// Those whose time is over.
     pub over: BTreeSet<String>,
     /// A sentence for each whose time cannot be read.
@@ -35,6 +37,7 @@ impl Exceptions {
             entries: open.into_iter().map(|(entry, end)| (entry.to_owned(), end.time())).collect(),
             over: over.into_iter().map(|(entry, _)| entry.to_owned()).collect(),
             unreadable: if is_claimed { Vec::new() } else { unreadable_ends(annotations) },
+            mistyped: BTreeSet::new(),
             is_claimed,
             namespace: String::new(),
         }

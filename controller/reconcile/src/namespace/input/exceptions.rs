@@ -2,7 +2,7 @@
 //!
 //! An exception is taken out of the rendering before the pass begins, so it is neither applied nor repaired.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_shared::{
     api::{Adoption, BindingStatus, Exception, ExceptionState},
@@ -64,7 +64,7 @@ pub(super) fn without_exceptions(
 }
 
 /// Keeps each active exception whose entry is now mistyped. Otherwise the typo would overwrite what a team has made of
-/// its object. An entry that names an item of the class is no typo.
+/// its object. An entry is no typo if it names an item of the class, or if it was there beside the right one.
 pub(super) fn keep_mistyped(exceptions: &mut Exceptions, class: Option<&ClassState>, status: Option<&BindingStatus>) {
     let rendering = if let Some(ClassState::Accepted(_, rendering)) = class { Some(rendering) } else { None };
     let names_an_item = |entry: &str| {
@@ -76,21 +76,26 @@ pub(super) fn keep_mistyped(exceptions: &mut Exceptions, class: Option<&ClassSta
     };
 
     let recorded = status.into_iter().flat_map(|status| &status.exceptions);
-    let mut kept = Vec::new();
-    for Exception { object, .. } in recorded.filter(|exception| exception.state == ExceptionState::Active) {
+    let was_there = |entry: &str| recorded.clone().any(|exception| exception.object == entry);
+    let mut kept = BTreeMap::new();
+    for Exception { object, mistyped, .. } in
+        recorded.clone().filter(|exception| exception.state == ExceptionState::Active)
+    {
         if exceptions.entries.contains_key(object) || exceptions.over.contains(object) {
             continue;
         }
-        let slip = exceptions.entries.iter().find(|(entry, _)| is_slip_of(entry, object) && !names_an_item(entry));
-        kept.extend(slip.map(|(_, end)| (object.clone(), *end)));
+        let is_slip =
+            |entry: &str| is_slip_of(entry, object) && !names_an_item(entry) && (*mistyped || !was_there(entry));
+        if let Some((_, end)) = exceptions.entries.iter().find(|(entry, _)| is_slip(entry)) {
+            kept.insert(object.clone(), *end);
+        }
     }
+    exceptions.mistyped = kept.keys().cloned().collect();
     exceptions.entries.extend(kept);
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use jiff::Timestamp;
     use nsclass_shared::{identity::GroupKind, names::EXCEPT_ANNOTATION, reason::Reason};
 
@@ -115,18 +120,25 @@ mod tests {
         };
         let rendering = Rendering { waiting: vec![item("compute"), item("compute2")], ..Rendering::default() };
         let class = ClassState::Accepted(ClassFacts::default(), rendering.into());
-        let active = Exception {
-            object: "ResourceQuota/compute".into(),
-            state: ExceptionState::Active,
-            left_out: None,
-            until: None,
-        };
-        let status = BindingStatus { exceptions: vec![active], ..BindingStatus::default() };
+        let recorded = |entry: &str, state: &str| serde_json::json!({ "object": entry, "state": state });
+        let status = serde_json::json!({
+            "exceptions": [recorded("ResourceQuota/compute", "Active"), recorded("ResourceQuota/compute-next", "NoMatch")],
+        });
+        let status: BindingStatus = serde_json::from_value(status).unwrap();
 
         for Case { name, annotation, stays } in [
             Case { name: "a typo in the name", annotation: "ResourceQuota/comptue", stays: true },
             Case { name: "the short name of the kind", annotation: "quota/compute", stays: true },
             Case { name: "a missing comma", annotation: "ResourceQuota/compute LimitRange/defaults", stays: true },
+            Case { name: "no separator", annotation: "ResourceQuota/computeLimitRange/defaults", stays: true },
+            Case { name: "no kind", annotation: "compute", stays: true },
+            Case { name: "two typos", annotation: "ResorceQouta/comptue", stays: true },
+            Case {
+                name: "an end in the wrong list",
+                annotation: "ResourceQuota/compute=2099-01-01T00:00:00Z",
+                stays: true,
+            },
+            Case { name: "a similar entry was there before", annotation: "ResourceQuota/compute-next", stays: false },
             Case { name: "the entry is removed", annotation: "", stays: false },
             Case { name: "a similar entry names another item", annotation: "ResourceQuota/compute2", stays: false },
             Case { name: "another entry waits for its item", annotation: "LimitRange/defaults", stays: false },

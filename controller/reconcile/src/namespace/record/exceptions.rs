@@ -53,7 +53,7 @@ impl Records {
     }
 
     fn current_exceptions(&self, situation: &Situation, intent: &Intent) -> Vec<Exception> {
-        let Exceptions { entries, is_claimed, .. } = &situation.exceptions;
+        let Exceptions { entries, is_claimed, mistyped, .. } = &situation.exceptions;
         let status = situation.observed.status();
         let account = status.is_some_and(BindingStatus::has_account_fields).then(|| Host::ServiceAccount.identity(""));
         let in_class = intent.rendering().map_or(&[][..], |rendering| &rendering.excepted);
@@ -76,16 +76,23 @@ impl Records {
             object: entry.chars().take(LONGEST_UNUSED).collect(),
             state: if *is_claimed { Ignored } else { NoMatch },
             left_out: None,
+            mistyped: false,
             until: entries[entry].map(Time),
         });
         let active = active.into_iter().map(|entry| Exception {
             object: entry.to_owned(),
             state: Active,
             left_out: left_out(entry, situation, intent),
+            mistyped: mistyped.contains(entry),
             until: entries[entry].map(Time),
         });
-        let ended =
-            ended.map(|entry| Exception { object: entry.to_owned(), state: Ending, left_out: None, until: None });
+        let ended = ended.map(|entry| Exception {
+            object: entry.to_owned(),
+            state: Ending,
+            left_out: None,
+            until: None,
+            mistyped: false,
+        });
         active.chain(ended).chain(unused).collect()
     }
 
