@@ -117,3 +117,27 @@ async fn c77_an_exception_has_no_effect_in_a_claimed_namespace() -> Result<()> {
     ensure!(status.exceptions.iter().map(|it| it.state).eq([ExceptionState::Ignored]), "{status:?}");
     Object(&world, "pay", POLICY, "deny").has(LOCK, json!("Repair")).await.map(drop)
 }
+
+#[tokio::test]
+async fn c77_a_typo_in_an_entry_keeps_the_object_of_the_team() -> Result<()> {
+    let world = Stage::open("c77-typo").await?;
+    world.class("std", items(&[map("about")])).await?;
+    world.namespace("pay").of_class("std").annotation(EXCEPT, "ConfigMap/about").create().await?;
+    world.ready("pay", "std").await?;
+    let about = Object(&world, "pay", MAP, "about");
+    about.create(json!({})).await?;
+
+    // The second write shows that the exception also outlasts the pass that has recorded the typo.
+    for (entries, unused) in [("ConfigMap/abuot", 1), ("ConfigMap/abuot,Secret/later", 2)] {
+        annotate(&world, json!({ EXCEPT: entries })).await?;
+        class_says(&world, "std", |status| {
+            ensure!(status.exceptions == ExceptionCounts { active: 1, unused }, "{status:?}");
+            Ok(())
+        })
+        .await?;
+        ensure!(about.get().await?.pointer(LOCK).is_none(), "the class has taken it back");
+    }
+
+    annotate(&world, json!({ EXCEPT: "Secret/later" })).await?;
+    about.has(LOCK, json!("Repair")).await.map(drop)
+}
