@@ -129,6 +129,7 @@ fn of_people() -> impl Strategy<Value = Event> {
     let objects: Vec<Item> =
         THINGS.into_iter().filter(|thing| ![Item::Level, Item::PullSecret, Item::Project].contains(thing)).collect();
     let exceptions = prop_oneof![Just(Vec::new()), subsequence(objects.clone(), 1..=3), subsequence(objects, 6..=11)];
+    let exceptions = exceptions.prop_map(without_slips);
     prop_oneof![
         5 => (namespaces(all), exceptions).prop_map(|(namespaces, things)| match namespaces.len() {
             // The exceptions of the larger groups have an end.
@@ -170,4 +171,15 @@ pub fn timing() -> impl Strategy<Value = Timing> {
 pub fn history() -> impl Strategy<Value = History> {
     let events = prop::collection::vec((event(), timing(), claims::events()), 0..16);
     ([spec(), spec(), spec()], events).prop_map(|(first, events)| History { first, events })
+}
+
+/// An entry that replaces one with a similar name counts as a typo of it (class.md C77), and the model does not know
+/// typos. So of two similar names, the second is an exception only beside the first.
+fn without_slips(mut things: Vec<Item>) -> Vec<Item> {
+    for (first, second) in [(Item::Policy, Item::Cilium), (Item::UserA, Item::UserB)] {
+        if things.contains(&second) && !things.contains(&first) {
+            things.push(first);
+        }
+    }
+    things
 }
