@@ -23,8 +23,8 @@
 //! ```
 //! use std::collections::HashSet;
 //!
-//! use folder::Options;
-//! use plan::{Change, Policy, plan};
+//! use nsclass_manifests::folder::Options;
+//! use nsclass_manifests::plan::{Change, Policy, plan};
 //! use nsclass_manifests::{judge, kinds::KindTable, limits::Limits, path::FolderPath, scan::scan, source::MapSource};
 //!
 //! let file = |path: &str, text: &str| (FolderPath::new(path).unwrap(), text.as_bytes().into());

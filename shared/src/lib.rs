@@ -22,7 +22,7 @@
 //! ```
 //! use std::collections::BTreeMap;
 //!
-//! use class::{ReadClass, guarded::GuardedKeys, policy::Policy, variables::Variables};
+//! use nsclass_shared::class::{ReadClass, guarded::GuardedKeys, policy::Policy, variables::Variables};
 //! use nsclass_shared::{identity::Gvk, kinds::Scope};
 //!
 //! let class = ReadClass::of_value("standard", serde_json::json!({

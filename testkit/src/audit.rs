@@ -1,7 +1,7 @@
 //! Counts requests by user, verb and object, from the API server's audit log.
 //!
 //! ```no_run
-//! # async fn example(cp: &crate::ControlPlane) -> anyhow::Result<()> {
+//! # async fn example(cp: &nsclass_testkit::ControlPlane) -> anyhow::Result<()> {
 //! let start = cp.audit().mark().await?;
 //! // … the operator does its work …
 //! let work = cp.audit().since(start).await?;
