@@ -2,7 +2,7 @@
 //!
 //! kube returns only the `Status` of an error, not its headers. If the API server refuses too many requests, it returns
 //! plain text, and only the header has the time. This layer converts such a response into a `Status` that includes the
-//! time, for [`nsclass_reconcile::request::api_error`].
+//! time, for the controller.
 
 use http::{
     Request, Response, StatusCode,

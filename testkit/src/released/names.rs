@@ -34,12 +34,19 @@ pub fn list(source: &Path, programs: &Path) -> Result<BTreeSet<String>> {
     }
     let alerts = read(&source.join("deploy/chart/files/alerts.yaml"))?;
     names.extend(between(&alerts, "- alert: ", "\n").map(|name| format!("alert {name}")));
-    let crates =
-        ["controller", "manifests", "shared", "webhook", "writeback"].map(|name| source.join(name).join("src"));
-    for dir in &crates {
-        code(dir, &mut names)?;
+    for member in members_of_the_operator(source)? {
+        code(&source.join(member).join("src"), &mut names)?;
     }
     Ok(names)
+}
+
+/// The crates in the folders of the operator's processes and libraries.
+fn members_of_the_operator(source: &Path) -> Result<Vec<String>> {
+    const FOLDERS: [&str; 5] = ["controller", "manifests", "shared", "webhook", "writeback"];
+    let manifest = read(&source.join("Cargo.toml"))?;
+    let list = between(&manifest, "\nmembers = [", "]").next().context("the workspace has no members")?;
+    let members: Vec<String> = serde_json::from_str(&format!("[{list}]"))?;
+    Ok(members.into_iter().filter(|member| FOLDERS.iter().any(|folder| member.starts_with(folder))).collect())
 }
 
 /// A configuration file with one value, at a path such as `a.b[].c`.
