@@ -6,6 +6,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
+    process::Command,
 };
 
 use crate::workspace;
@@ -53,6 +54,18 @@ fn layers(front_page: &str) -> Vec<String> {
     let text = fs::read_to_string(workspace::root().join("controller/reconcile/src").join(front_page)).unwrap();
     let rows = text.lines().filter(|line| line.starts_with("//! | "));
     rows.filter_map(|row| row.split('`').nth(1)).map(str::to_owned).collect()
+}
+
+#[test]
+fn the_webhook_does_not_depend_on_the_reconcile_and_the_reconcile_not_on_tokio() {
+    for (package, unwanted) in [("nsclass-webhook", "nsclass-reconcile "), ("nsclass-reconcile", "tokio ")] {
+        let arguments = ["tree", "--offline", "--locked", "--edges=normal", "--prefix=none", "--package", package];
+        let output = Command::new(env!("CARGO")).args(arguments).current_dir(workspace::root()).output().unwrap();
+        let tree = String::from_utf8(output.stdout).unwrap();
+
+        assert!(tree.contains("nsclass-shared "), "{}", String::from_utf8_lossy(&output.stderr));
+        assert!(!tree.lines().any(|dependency| dependency.starts_with(unwanted)), "{package} depends on {unwanted}");
+    }
 }
 
 #[test]
