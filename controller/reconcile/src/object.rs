@@ -73,7 +73,7 @@ impl Desired {
 /// An error response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// The reason, from [`api_error`].
+    /// The reason, from [`crate::request::api_error`].
     pub reason: Reason,
     /// The message of the server, or our own if there was no response.
     pub message: String,

@@ -56,17 +56,17 @@ pub struct Subject<'a> {
 /// default means that nothing was seen.
 #[derive(Clone, Debug, Default)]
 pub struct RuntimeFacts {
-    /// See [`Observed::suspects`].
+    /// See [`Observed::suspects`](crate::namespace::Observed::suspects).
     pub suspects: BTreeMap<ObjectIdentity, Suspect>,
-    /// See [`Observed::contested`].
+    /// See [`Observed::contested`](crate::namespace::Observed::contested).
     pub contested: BTreeMap<ObjectIdentity, String>,
-    /// See [`Observed::coverage`].
+    /// See [`Observed::coverage`](crate::namespace::Observed::coverage).
     pub coverage: Coverage,
-    /// See [`Observed::search`].
+    /// See [`Observed::search`](crate::namespace::Observed::search).
     pub search: Option<Search>,
-    /// See [`Observed::unlicensed`].
+    /// See [`Observed::unlicensed`](crate::namespace::Observed::unlicensed).
     pub unlicensed: Option<String>,
-    /// See [`Observed::unrecorded`].
+    /// See [`Observed::unrecorded`](crate::namespace::Observed::unrecorded).
     pub unrecorded: Vec<ObjectRef>,
 }
 
@@ -161,14 +161,14 @@ impl<'a> Wanted<'a> {
     }
 
     /// That class, during a switch the one that the namespace may have to keep, and during an undo the revision that it
-    /// has. [`Lookups`] must have their kinds and sources.
+    /// has. [`Lookups`](crate::namespace::Lookups) must have their kinds and sources.
     pub fn classes(&self) -> impl Iterator<Item = &CompiledClass<'static>> {
         let requested = self.requested.as_ref().and_then(|(_, version)| version.class());
         let undone = self.undone.as_ref().and_then(Version::class);
         requested.into_iter().chain(self.own.as_ref().map(|own| &*own.class)).chain(undone)
     }
 
-    /// Whether [`Lookups::annotations`] matters: the class uses an annotation, or the one before it did.
+    /// Whether [`Lookups::annotations`](crate::namespace::Lookups::annotations) matters: the class uses an annotation, or the one before it did.
     pub fn reads_annotations(&self) -> bool {
         let mut recorded =
             self.subject.binding.iter().flat_map(|binding| &binding.status).flat_map(|status| status.values.keys());
@@ -177,7 +177,7 @@ impl<'a> Wanted<'a> {
                 && recorded.any(|key| matches!(Variable::parse(key), Ok(Variable::NamespaceAnnotation(_)))))
     }
 
-    /// Renders with the labels that were read together with [`Lookups::annotations`], if the class has inputs. With
+    /// Renders with the labels that were read together with [`Lookups::annotations`](crate::namespace::Lookups::annotations), if the class has inputs. With
     /// cached labels, a key that has just moved from an annotation to a label would seem absent, and give its default.
     #[must_use]
     pub fn with_labels(self, labels: &'a BTreeMap<String, String>) -> Self {
@@ -193,7 +193,7 @@ impl<'a> Wanted<'a> {
         Self { target: self.target.map(|target| Target { home, ..target }), ..self }
     }
 
-    /// Whether a class of the namespace is being deleted, so that [`Lookups::definition_is_going`] matters.
+    /// Whether a class of the namespace is being deleted, so that [`Lookups::definition_is_going`](crate::namespace::Lookups::definition_is_going) matters.
     pub fn has_deleted_class(&self) -> bool {
         matches!(self.former_class, Some(ClassState::Deleting(_)))
             || self.requested.as_ref().is_some_and(|(_, version)| version.is_deleting())
