@@ -6,7 +6,7 @@
 
 use nsclass_shared::{
     api::{FieldEntry, FieldId, Host},
-    class::rank::Rank,
+    class::{rank::Rank, value_rules::POD_SECURITY_LEVELS},
     identity::ObjectIdentity,
     names::POD_SECURITY_LABEL,
 };
@@ -60,5 +60,17 @@ impl FieldRecord {
         let FieldId { kind, field, key } = &self.id;
         let enforces = *kind == Host::Namespace && field == "labels" && key.starts_with(POD_SECURITY_LABEL);
         if enforces { Rank::Restriction } else { Rank::Plain }
+    }
+
+    /// Whether Pod Security can allow more with the value of this record than with `live_value`.
+    pub(crate) fn weakens(&self, live_value: &str) -> bool {
+        if self.rank() != Rank::Restriction {
+            return false;
+        }
+        if self.id.key != POD_SECURITY_LABEL {
+            return self.value != "latest";
+        }
+        let strictness = |level: &str| POD_SECURITY_LEVELS.iter().position(|known| *known == level);
+        strictness(&self.value) < strictness(live_value)
     }
 }

@@ -104,7 +104,7 @@ async fn apply_class(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Re
 /// Removes grants first, and guardrails last.
 async fn remove_stale(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Result<(), Stop> {
     remove::all(pass).await?;
-    host_fields::remove_pod_security(pass, hosts).await?;
+    host_fields::relax_pod_security(pass, hosts).await?;
     turn::give_back_if_unused(pass);
     Ok(())
 }

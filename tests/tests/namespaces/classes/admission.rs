@@ -199,6 +199,23 @@ async fn c38_a_denial_that_goes_on_writes_no_binding_and_no_event_again() -> Res
     Ok(hooks.delete(&name, &DeleteParams::default()).await.map(drop)?)
 }
 
+/// Makes a policy refuse that the Role `reader` in the namespace `pay` is deleted. Returns the APIs of that role, and of
+/// the binding `policy`.
+async fn refuse_deletion_of_roles(world: &Stage) -> Result<(Api<DynamicObject>, Api<DynamicObject>)> {
+    let (name, rbac) = (world.name("policy"), "rbac.authorization.k8s.io");
+    let mut constraints = new_config_maps(world);
+    constraints["resourceRules"] =
+        json!([{ "apiGroups": [rbac], "apiVersions": ["v1"], "resources": ["roles"], "operations": ["DELETE"] }]);
+    let spec = json!({ "spec": { "matchConstraints": constraints, "validations": [{ "expression": "false", "message": "it stays" }] } });
+    cluster_object(world, ADMISSION, "ValidatingAdmissionPolicy", &name, spec).await?;
+    let binding = json!({ "spec": { "policyName": name, "validationActions": ["Deny"] } });
+    let bindings = cluster_object(world, ADMISSION, "ValidatingAdmissionPolicyBinding", &name, binding).await?;
+    let (roles, dry) =
+        (objects(world, "pay", &format!("{rbac}/v1"), "Role", "roles"), DeleteParams::default().dry_run());
+    until_rule_denies("it stays", async || roles.delete("reader", &dry).await).await?;
+    Ok((roles, bindings))
+}
+
 #[tokio::test]
 async fn c32_guardrails_stay_while_the_deletion_of_a_grant_is_refused() -> Result<()> {
     let world = Stage::open("c32-refused").await?;
@@ -217,16 +234,7 @@ async fn c32_guardrails_stay_while_the_deletion_of_a_grant_is_refused() -> Resul
     };
     world.namespace("pay").of_class("std").create().await?;
     world.ready("pay", "std").await?;
-    let mut constraints = new_config_maps(&world);
-    constraints["resourceRules"] =
-        json!([{ "apiGroups": [rbac], "apiVersions": ["v1"], "resources": ["roles"], "operations": ["DELETE"] }]);
-    let spec = json!({ "spec": { "matchConstraints": constraints, "validations": [{ "expression": "false", "message": "it stays" }] } });
-    cluster_object(&world, ADMISSION, "ValidatingAdmissionPolicy", &name, spec).await?;
-    let binding = json!({ "spec": { "policyName": name, "validationActions": ["Deny"] } });
-    let bindings = cluster_object(&world, ADMISSION, "ValidatingAdmissionPolicyBinding", &name, binding).await?;
-    let (roles, dry) =
-        (objects(&world, "pay", &format!("{rbac}/v1"), "Role", "roles"), DeleteParams::default().dry_run());
-    until_rule_denies("it stays", async || roles.delete("reader", &dry).await).await?;
+    let (roles, bindings) = refuse_deletion_of_roles(&world).await?;
 
     world.label("pay", nsclass_shared::names::CLASS_LABEL, None).await?;
     world.not_ready("pay", "DeleteFailed").await?;
@@ -241,4 +249,35 @@ async fn c32_guardrails_stay_while_the_deletion_of_a_grant_is_refused() -> Resul
         Ok(())
     })
     .await
+}
+
+#[tokio::test]
+async fn c32_a_lower_pod_security_level_waits_until_the_old_grants_are_gone() -> Result<()> {
+    let world = Stage::open("c32-lower").await?;
+    let (level, version) = ("pod-security.kubernetes.io/enforce", "pod-security.kubernetes.io/enforce-version");
+    let role =
+        json!({ "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": { "name": "reader" } });
+    let strict = json!({ "labels": { level: "restricted", "tier": "gold" } });
+    let loose = json!({ "labels": { level: "privileged", version: "v1.25", "tier": "system" } });
+    world.class("strict", json!({ "namespaceMetadata": strict, "resources": [role] })).await?;
+    world.class("loose", json!({ "namespaceMetadata": loose })).await?;
+    let labels = async || {
+        let labels = json!(world.namespaces().get(&world.name("pay")).await?.metadata.labels);
+        anyhow::Ok(json!([labels[level], labels[version], labels["tier"]]))
+    };
+    world.namespace("pay").of_class("strict").create().await?;
+    world.ready("pay", "strict").await?;
+    let (roles, bindings) = refuse_deletion_of_roles(&world).await?;
+
+    world.join("pay", "loose").await?;
+    world.not_ready("pay", "DeleteFailed").await?;
+    let while_refused = labels().await?;
+    ensure!(while_refused == json!(["restricted", "latest", "system"]), "{while_refused}");
+
+    bindings.delete(&world.name("policy"), &DeleteParams::default()).await?;
+    world.ready("pay", "loose").await?;
+    ensure!(roles.get_opt("reader").await?.is_none());
+    let afterwards = labels().await?;
+    ensure!(afterwards == json!(["privileged", "v1.25", "system"]), "{afterwards}");
+    Ok(())
 }

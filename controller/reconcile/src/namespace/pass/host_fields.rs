@@ -1,11 +1,15 @@
 //! Sets and removes single fields, such as labels, on hosts.
 //!
-//! Each host gets one patch. Only the removal of the Pod Security level can need a second patch, because it waits until
-//! the old grants are deleted.
+//! Each host gets one patch. Only the Pod Security level can need a second patch, because it is not lowered or removed
+//! until the old grants are deleted.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use nsclass_shared::{api::Host, reason::Reason, text::first_few};
+use nsclass_shared::{
+    api::{FieldEntry, FieldId, Host},
+    reason::Reason,
+    text::first_few,
+};
 use serde_json::Value;
 
 use super::{Pass, Stop};
@@ -20,7 +24,10 @@ use crate::{
     request::{Outcome, Purpose, Step},
 };
 
-/// Writes all fields. While a grant is yet to be deleted, the Pod Security level stays.
+/// The live values that stay for now, although the class has others.
+type KeptValues = BTreeMap<FieldId, String>;
+
+/// Writes all fields. While a grant is yet to be deleted, the Pod Security level is not lowered or removed.
 pub(super) async fn write(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Result<(), Stop> {
     for (host, problem) in std::mem::take(&mut hosts.problems) {
         fail(pass, host, problem);
@@ -34,9 +41,11 @@ pub(super) async fn write(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) 
     Ok(())
 }
 
-/// Removes the Pod Security level if it was kept for grants that are gone now.
-pub(super) async fn remove_pod_security(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Result<(), Stop> {
-    if leaving(&pass.records.fields, Host::Namespace).next().is_some() {
+/// Lowers or removes the Pod Security level if it was kept for grants that are gone now.
+pub(super) async fn relax_pod_security(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Result<(), Stop> {
+    let fields = &pass.records.fields;
+    let is_unwritten = |field: &FieldRecord| field.id.kind == Host::Namespace && field.must_be_set;
+    if fields.iter().any(is_unwritten) || leaving(fields, Host::Namespace).next().is_some() {
         write_host(pass, hosts, Host::Namespace).await?;
     }
     Ok(())
@@ -52,7 +61,8 @@ async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: 
         pass.confirm().await?;
     }
 
-    let patch = patch(&pass.records.fields, host, &live.whole);
+    let kept = kept_values(pass, host, &live.whole);
+    let patch = patch(&pass.records.fields, &kept, host, &live.whole);
     let outcome = if patch.is_null() {
         Outcome::Done
     } else {
@@ -71,13 +81,30 @@ async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: 
     };
     match stored {
         Ok(stored) => {
-            record_written(pass, host, stored.as_ref());
+            record_written(pass, &kept, host, stored.as_ref());
             live.whole = stored.unwrap_or(live.whole);
             hosts.live.insert(host, live);
         }
         Err(refusal) => fail(pass, host, refusal),
     }
     Ok(())
+}
+
+/// The labels of Pod Security that the class would weaken while an old grant is still in effect.
+fn kept_values<C>(pass: &Pass<'_, C>, host: Host, live: &Value) -> KeptValues {
+    if !pass.obstacles.access_remains {
+        return KeptValues::new();
+    }
+    let stricter_value = |field: &FieldRecord| {
+        let live_value = host::value(live, &field.id)?;
+        field.weakens(&live_value).then(|| (field.id.clone(), live_value))
+    };
+    pass.records
+        .fields
+        .iter()
+        .filter(|field| field.id.kind == host && field.must_be_set)
+        .filter_map(stricter_value)
+        .collect()
 }
 
 /// Names the fields that another client has changed: they must be set, although they were set before.
@@ -88,10 +115,10 @@ fn drift(fields: &[FieldRecord], host: Host) -> Option<String> {
 }
 
 /// The merge patch for a host whose current content is `live`, or null if there is nothing to change.
-fn patch(fields: &[FieldRecord], host: Host, live: &Value) -> Value {
+fn patch(fields: &[FieldRecord], kept: &KeptValues, host: Host, live: &Value) -> Value {
     let mut patch = Value::Null;
     let staying = fields.iter().filter(|field| field.id.kind == host && !field.lifecycle.fate().leaves());
-    for field in staying.clone().filter(|field| field.must_be_set) {
+    for field in staying.clone().filter(|field| field.must_be_set && !kept.contains_key(&field.id)) {
         host::set(&mut patch, live, &field.id, Some(&field.value));
     }
     for field in leaving(fields, host).filter(|field| field.lifecycle.fate() != Fate::Release) {
@@ -102,14 +129,17 @@ fn patch(fields: &[FieldRecord], host: Host, live: &Value) -> Value {
     }
     if host == Host::Namespace {
         // Annotations on the namespace list the keys that the class has locked.
-        locks::set(&mut patch, live, &staying.map(FieldRecord::write).collect::<Vec<_>>());
+        let entry = |field: &FieldRecord| {
+            FieldEntry::new(field.id.clone(), kept.get(&field.id).unwrap_or(&field.value).clone())
+        };
+        locks::set(&mut patch, live, &staying.map(entry).collect::<Vec<_>>());
     }
     patch
 }
 
 /// Updates the records after a write. `stored` is the host as the API server returned it. A field that admission has
 /// changed there stays pending, and is reported.
-fn record_written<C>(pass: &mut Pass<'_, C>, host: Host, stored: Option<&Value>) {
+fn record_written<C>(pass: &mut Pass<'_, C>, kept: &KeptValues, host: Host, stored: Option<&Value>) {
     let fields = &mut pass.records.fields;
     if leaving(fields, host).any(|field| field.lifecycle.fate() != Fate::Release) {
         pass.progress.has_deleted = true;
@@ -117,7 +147,8 @@ fn record_written<C>(pass: &mut Pass<'_, C>, host: Host, stored: Option<&Value>)
     fields.retain(|field| field.id.kind != host || !field.lifecycle.fate().leaves());
 
     let mut altered = Vec::new();
-    for field in fields.iter_mut().filter(|field| field.id.kind == host && field.must_be_set) {
+    let was_written = |field: &FieldRecord| field.id.kind == host && field.must_be_set && !kept.contains_key(&field.id);
+    for field in fields.iter_mut().filter(|field| was_written(field)) {
         field.must_be_set = false;
         field.is_pending = stored.is_some_and(|stored| host::value(stored, &field.id).as_ref() != Some(&field.value));
         if field.is_pending {
