@@ -385,3 +385,29 @@ async fn c149_the_repair_of_a_request_removes_only_the_limit_that_came_with_it()
     })
     .await
 }
+
+#[tokio::test]
+async fn c149_a_repair_removes_the_privileges_that_the_class_forbids_and_keeps_other_additions() -> Result<()> {
+    let mut confined = deployment(0);
+    confined["spec"]["template"]["spec"]["containers"][0]["securityContext"] =
+        json!({ "allowPrivilegeEscalation": false, "capabilities": { "drop": ["ALL"] } });
+    let (_world, api) = adopted("c149-privileged", DEPLOYMENT, &confined).await?;
+    let repaired = json!({ "allowPrivilegeEscalation": false, "capabilities": { "drop": ["ALL"] }, "runAsUser": 7 });
+
+    for context in [
+        json!({ "allowPrivilegeEscalation": true, "runAsUser": 7, "privileged": true }),
+        json!({ "allowPrivilegeEscalation": null, "privileged": true }),
+        json!({ "allowPrivilegeEscalation": true, "capabilities": { "add": ["CAP_SYS_ADMIN"] } }),
+    ] {
+        let containers = [json!({ "name": "web", "securityContext": context })];
+        let change = Patch::Strategic(json!({ "spec": { "template": { "spec": { "containers": containers } } } }));
+        api.patch(NAME, &PatchParams::default(), &change).await?;
+        eventually("the security context is repaired", async || {
+            let container = api.get(NAME).await?.data["spec"]["template"]["spec"]["containers"][0].take();
+            ensure!(container["securityContext"] == repaired, "after {context}: {container}");
+            Ok(())
+        })
+        .await?;
+    }
+    Ok(())
+}

@@ -1,5 +1,6 @@
 //! Finds what others have put in the place of a field of the class, and what is not valid beside that field: another
-//! handler in a probe, a port with the same name and another number, or a request that was raised with its limit.
+//! handler in a probe, a port with the same name and another number, a request that was raised with its limit, or a
+//! privilege that the class forbids.
 
 use serde_json::Value;
 
@@ -25,6 +26,9 @@ fn search(parent: &[String], theirs: &Value, live: &Value, manifest: &Value, fou
                 .map(|(side, name)| below(&below(parent, &format!("f:{side}")), &format!("f:{name}"))),
         );
         return;
+    }
+    if manifest["allowPrivilegeEscalation"] == false {
+        found.extend(escalations(parent, live, manifest));
     }
 
     for (key, theirs) in children(theirs) {
@@ -63,6 +67,19 @@ fn counterparts<'v>(live: &'v Value, manifest: &'v Value) -> impl Iterator<Item 
             .filter(move |name| manifest[side][*name].is_null() && !live[side][*name].is_null())
             .map(move |name| (side, name))
     })
+}
+
+/// What others have added to a `securityContext`, and what is invalid beside `allowPrivilegeEscalation: false`.
+fn escalations(parent: &[String], live: &Value, manifest: &Value) -> Vec<Vec<String>> {
+    let mut found = Vec::new();
+    if live["privileged"] == true && manifest["privileged"].is_null() {
+        found.push(below(parent, "f:privileged"));
+    }
+    let mut added = live["capabilities"]["add"].as_array().into_iter().flatten();
+    if added.any(|capability| capability == "CAP_SYS_ADMIN") && manifest["capabilities"]["add"].is_null() {
+        found.push(below(&below(parent, "f:capabilities"), "f:add"));
+    }
+    found
 }
 
 /// The other fields of a choice, such as the timeout of a probe, fit each alternative.
