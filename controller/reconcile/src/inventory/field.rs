@@ -62,8 +62,9 @@ impl FieldRecord {
         if enforces { Rank::Restriction } else { Rank::Plain }
     }
 
-    /// Whether Pod Security can allow more with the value of this record than with `live_value`.
-    pub(crate) fn weakens(&self, live_value: &str) -> bool {
+    /// Whether Pod Security can allow more with the value of this record than with `live_value`. No version means
+    /// `latest`.
+    pub(crate) fn weakens(&self, live_value: Option<&str>) -> bool {
         if self.rank() != Rank::Restriction {
             return false;
         }
@@ -71,6 +72,6 @@ impl FieldRecord {
             return self.value != "latest";
         }
         let strictness = |level: &str| POD_SECURITY_LEVELS.iter().position(|known| *known == level);
-        strictness(&self.value) < strictness(live_value)
+        strictness(&self.value) < live_value.and_then(strictness)
     }
 }

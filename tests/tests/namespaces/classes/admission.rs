@@ -272,7 +272,7 @@ async fn c32_a_lower_pod_security_level_waits_until_the_old_grants_are_gone() ->
     world.join("pay", "loose").await?;
     world.not_ready("pay", "DeleteFailed").await?;
     let while_refused = labels().await?;
-    ensure!(while_refused == json!(["restricted", "latest", "system"]), "{while_refused}");
+    ensure!(while_refused == json!(["restricted", null, "system"]), "{while_refused}");
 
     bindings.delete(&world.name("policy"), &DeleteParams::default()).await?;
     world.ready("pay", "loose").await?;

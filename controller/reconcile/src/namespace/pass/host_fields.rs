@@ -24,8 +24,8 @@ use crate::{
     request::{Outcome, Purpose, Step},
 };
 
-/// The live values that stay for now, although the class has others.
-type KeptValues = BTreeMap<FieldId, String>;
+/// The fields that stay as they are for now, although the class has other values. Each has its live value, if any.
+type KeptValues = BTreeMap<FieldId, Option<String>>;
 
 /// Writes all fields. While a grant is yet to be deleted, the Pod Security level is not lowered or removed.
 pub(super) async fn write(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Result<(), Stop> {
@@ -96,8 +96,8 @@ fn kept_values<C>(pass: &Pass<'_, C>, host: Host, live: &Value) -> KeptValues {
         return KeptValues::new();
     }
     let stricter_value = |field: &FieldRecord| {
-        let live_value = host::value(live, &field.id)?;
-        field.weakens(&live_value).then(|| (field.id.clone(), live_value))
+        let live_value = host::value(live, &field.id);
+        field.weakens(live_value.as_deref()).then(|| (field.id.clone(), live_value))
     };
     pass.records
         .fields
@@ -130,9 +130,10 @@ fn patch(fields: &[FieldRecord], kept: &KeptValues, host: Host, live: &Value) ->
     if host == Host::Namespace {
         // Annotations on the namespace list the keys that the class has locked.
         let entry = |field: &FieldRecord| {
-            FieldEntry::new(field.id.clone(), kept.get(&field.id).unwrap_or(&field.value).clone())
+            let value = kept.get(&field.id).cloned().unwrap_or_else(|| Some(field.value.clone()))?;
+            Some(FieldEntry::new(field.id.clone(), value))
         };
-        locks::set(&mut patch, live, &staying.map(entry).collect::<Vec<_>>());
+        locks::set(&mut patch, live, &staying.filter_map(entry).collect::<Vec<_>>());
     }
     patch
 }
