@@ -104,7 +104,9 @@ kinds:
     team:
       - sets: { WEB/env/name=MINE/value: team }
       - { sets: { spec/replicas: 3 }, scales: true }
-      - { sets: { WEB/securityContext/allowPrivilegeEscalation: true, WEB/securityContext/privileged: true }, can_block: true }
+      - sets: { WEB/securityContext/allowPrivilegeEscalation: true, WEB/securityContext/privileged: true }
+        place: WEB/securityContext/allowPrivilegeEscalation
+        can_block: true
 
   - resource: horizontalpodautoscalers
     item:
