@@ -2901,7 +2901,7 @@ subjects:
 - { kind: ServiceAccount, namespace: "nsclass-system", name: nsclass-webhook }
 ---
 # Source: nsclass/templates/metrics/services.yaml
-# The port has metrics and /debug/scope.
+# The port has the metrics.
 apiVersion: v1
 kind: Service
 metadata:
@@ -2926,7 +2926,7 @@ spec:
   publishNotReadyAddresses: true
 ---
 # Source: nsclass/templates/metrics/services.yaml
-# The port has metrics and /debug/scope.
+# The port has the metrics.
 apiVersion: v1
 kind: Service
 metadata:
