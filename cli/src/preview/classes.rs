@@ -82,7 +82,7 @@ pub(crate) struct Classes<'a> {
     selectors: OnceLock<Vec<(String, Selector)>>,
     general: Mutex<GeneralManifests>,
     keys: OnceLock<ReadKeys>,
-    /// The revisions that a change has just replaced.
+    /// The revisions that a change has replaced.
     replaced: BTreeMap<String, ParsedClass>,
 }
 
@@ -117,7 +117,7 @@ impl<'a> Classes<'a> {
 
     /// The classes after a change, when the rollouts that it starts are over.
     pub(crate) fn changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Self {
-        let mut next = self.with(objects);
+        let mut next = self.replaced_by(objects);
         next.catalog.roll_out_since(&self.catalog);
         next
     }
@@ -125,13 +125,14 @@ impl<'a> Classes<'a> {
     /// The classes right after a change, when its rollouts have reached no namespace. `None` if no class has rollouts.
     pub(crate) fn just_changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Option<Self> {
         let has_rollouts = objects.values().any(|class| class.data["spec"]["rollout"].is_object());
-        if !has_rollouts {
-            return None;
-        }
+        has_rollouts.then(|| self.replaced_by(objects))
+    }
 
+    /// Like [`Self::with`], but keeps today's revisions, because a write can depend on the previous manifest (class.md C148).
+    fn replaced_by(&self, objects: &BTreeMap<String, DynamicObject>) -> Self {
         let composed = |class: Arc<_>| self.catalog.composed(&class, &self.environment.settings.guarded);
         let replaced = objects.keys().filter_map(|name| Some((name.clone(), composed(self.catalog.get(name)?))));
-        Some(Self { replaced: replaced.collect(), ..self.with(objects) })
+        Self { replaced: replaced.collect(), ..self.with(objects) }
     }
 
     /// The classes whose selector matches the namespace, accepted or not.

@@ -220,6 +220,32 @@ async fn c80_the_verdict_names_an_overwritten_field_and_its_manager_but_not_its_
 }
 
 #[tokio::test]
+async fn c80_c148_the_plan_names_a_dropped_field_that_a_team_has_changed_while_no_repair_was_possible() -> Result<()> {
+    let budget = |labels: Value, spec: Value| {
+        let metadata = json!({ "name": NAME, "labels": labels });
+        json!({ "apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": metadata, "spec": spec })
+    };
+    let before = budget(json!({ "tier": "gold" }), json!({ "minAvailable": 1 }));
+    let (world, api) =
+        adopted("c80-dropped", ["policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"], &before).await?;
+    // Only one of the two amounts may be set, so the API server refuses the repair.
+    let change = budget(json!({ "tier": "team" }), json!({ "minAvailable": null, "maxUnavailable": 1 }));
+    let by_hand = PatchParams { field_manager: Some("kubectl-edit".into()), ..PatchParams::default() };
+    api.patch(NAME, &by_hand, &Patch::Merge(change)).await?;
+    world.not_ready("pay", "Drifted").await?;
+
+    let after = budget(json!({}), json!({ "unhealthyPodEvictionPolicy": "AlwaysAllow" }));
+    let (report, _) = planned(&world, "std", &class(&after), &["--check"]).await?;
+    edit(&world, &after).await?;
+
+    let overwritten = report["overwritten"].as_array().context("a list")?;
+    let fields: Vec<&Value> = overwritten.iter().map(|entry| &entry["field"]).collect();
+    assert_eq!(json!(fields), json!([".metadata.labels.tier"]));
+    assert_eq!(json!(api.get(NAME).await?.metadata.labels)["tier"], Value::Null);
+    Ok(())
+}
+
+#[tokio::test]
 async fn c80_a_failing_object_is_planned_if_its_settings_change_and_not_otherwise() -> Result<()> {
     let frozen = |value: &str| {
         let mut item = config_map(NAME, &json!({ "k": value }));
