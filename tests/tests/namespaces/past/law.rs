@@ -121,6 +121,8 @@ struct Tenant {
     fault: Fault,
     uids: Vec<Value>,
     team: Vec<Vec<Made>>,
+    /// The kinds whose object has refused the first edit, if the binding was then put back to before that edit.
+    set_back: Vec<usize>,
 }
 
 /// The set-up.
@@ -138,7 +140,8 @@ impl<'a> Fleet<'a> {
                 for (&past, fault) in pasts.iter().zip(faults) {
                     let short = format!("{drift:?}-{past:?}-{fault:?}-{}", tenants.len()).to_lowercase();
                     let team = kinds.iter().map(|kind| Vec::from_iter(deployed_change(kind, past))).collect();
-                    tenants.push(Tenant { short, class: classes.len(), past, fault, uids: Vec::new(), team });
+                    let class = classes.len();
+                    tenants.push(Tenant { short, class, past, fault, uids: Vec::new(), team, set_back: Vec::new() });
                 }
                 let versions = kinds.iter().map(|kind| vec![kind.item.clone()]).collect();
                 classes.push(Class {
@@ -271,6 +274,13 @@ impl Fleet<'_> {
 
     /// `earlier` has the bindings before the last edit.
     async fn suffer_faults(&mut self, earlier: &Snapshot) -> Result<()> {
+        let now = self.snapshot().await?;
+        for tenant in self.tenants.iter_mut().filter(|tenant| tenant.fault == Fault::LostRecord) {
+            let name = self.world.name(&tenant.short);
+            tenant.set_back =
+                (0..self.kinds.len()).filter(|index| now.is_refused(&name, &self.kinds[*index])).collect();
+        }
+
         let suffer = async |tenant: &Tenant| {
             let status = serde_json::from_value(earlier.status(&self.world.name(&tenant.short)).clone())?;
             self.objects(tenant).suffer(tenant.fault, status).await.with_context(|| tenant.short.clone())
@@ -433,9 +443,8 @@ impl Fleet<'_> {
 
             let is_edited = story.versions[self.edits] != story.versions[self.edits - 1];
             let failure = after.failure(&name, kind);
-            let is_refused = failure.is_some_and(|reason| reason != "Drifted");
             let predicted = self.prediction.refusal(&name, kind);
-            if is_edited && is_refused != predicted.is_some() {
+            if is_edited && after.is_refused(&name, kind) != predicted.is_some() {
                 found.push(format!("the binding says {failure:?}, and the plan {predicted:?}"));
             }
 
@@ -543,6 +552,7 @@ impl Fleet<'_> {
             versions: &class.versions[index],
             team: &tenant.team[index],
             has_lost_our_entry: matches!(tenant.past, Past::Restored | Past::LostManagers),
+            is_set_back: tenant.set_back.contains(&index),
         }
     }
 
@@ -609,6 +619,10 @@ impl Snapshot {
     fn failure(&self, namespace: &str, kind: &Kind) -> Option<&Value> {
         let mut failures = self.status(namespace)["failures"]["items"].as_array()?.iter();
         failures.find(|failure| failure["name"] == format!("{} {NAME}", kind.name())).map(|failure| &failure["reason"])
+    }
+
+    fn is_refused(&self, namespace: &str, kind: &Kind) -> bool {
+        self.failure(namespace, kind).is_some_and(|reason| reason != "Drifted")
     }
 
     /// Whether the binding or an event names the object.

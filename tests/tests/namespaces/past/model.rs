@@ -131,6 +131,8 @@ pub(super) struct Story<'a> {
     pub(super) team: &'a [Made],
     /// The object was restored, or has lost its `managedFields`.
     pub(super) has_lost_our_entry: bool,
+    /// The object has refused the first edit, and a restored binding names the first item as the previous one.
+    pub(super) is_set_back: bool,
 }
 
 impl Story<'_> {
@@ -155,12 +157,17 @@ impl Story<'_> {
             !value.is_null()
                 && get(before, path) == *value
                 && get(after, path) != *value
+                && !self.was_dropped_in_vain(path)
                 && earlier.iter().all(|item| item.get(*path) != Some(value))
         };
         values.filter(is_overwritten).map(|(path, _)| path.as_str()).collect()
     }
 
     fn is_given_to_class(&self, made: &Made, path: &str) -> bool {
+        if self.was_dropped_in_vain(path) {
+            return true;
+        }
+
         let since = &self.versions[made.edits..];
         // C34: all content of an exact object.
         if self.kind.is_exact && self.drift == Drift::Repair && !is_within(path, "metadata") {
@@ -191,6 +198,15 @@ impl Story<'_> {
             Drift::Ignore => false,
         };
         is_claimed || wholes_around(path).any(|whole| self.goes_with_all_in_it(whole))
+    }
+
+    /// C148: a field of the previous revision goes if no repair has followed. The plan was made before the binding was
+    /// restored, so it has another previous revision.
+    fn was_dropped_in_vain(&self, path: &str) -> bool {
+        self.drift == Drift::Repair
+            && self.is_set_back
+            && self.versions[0].contains_key(path)
+            && !self.versions[1].contains_key(path)
     }
 
     /// Whether it is a key of a Secret or `ConfigMap` that no item had set when the team did.
