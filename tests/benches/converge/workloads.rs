@@ -7,6 +7,7 @@ use kube::{
     Api,
     api::{ApiResource, DynamicObject, PostParams},
 };
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::{Args, class, fleet::Fleet, plan};
@@ -30,8 +31,9 @@ pub(crate) async fn measure(args: &Args) -> Result<()> {
             json!({ "paused": true, "selector": { "matchLabels": { "app": name } }, "template": template });
         for (kind, spec) in kinds.iter().zip([deployment, pod]) {
             let object = DynamicObject::new(&name, kind).data(json!({ "spec": spec }));
-            Api::<DynamicObject>::namespaced_with(fleet.cp.admin(), namespace, kind)
-                .create(&PostParams::default(), &object)
+            let api = Api::<DynamicObject>::namespaced_with(fleet.cp.admin(), namespace, kind);
+            // No controller runs yet, so a namespace takes no pod in its first minute.
+            eventually("the workload is created", async || Ok(api.create(&PostParams::default(), &object).await?))
                 .await?;
         }
         anyhow::Ok(())
