@@ -51,6 +51,11 @@ struct Start {
     args: Vec<String>,
 }
 
+/// Where the defaults of the chart differ from those of the program.
+fn controller_settings() -> Value {
+    json!({ "markProtected": true })
+}
+
 /// The control plane, the controller and its namespaces.
 pub(crate) struct Fleet {
     pub(crate) cp: ControlPlane,
@@ -91,7 +96,8 @@ impl Fleet {
         // With 10,000 namespaces, the periodic checks would keep the control plane from resting.
         let period = (args.memory_only || args.elsewhere).then_some("--periodic-pass-seconds=86400");
         let args = ["--log-format=json"].into_iter().chain(period).map(str::to_owned).chain(workers).collect();
-        let (world, start) = (World::new(&cp, "fleet"), Start { program, kubeconfig, args, config: String::new() });
+        let config = json!({ "controller": controller_settings() }).to_string();
+        let (world, start) = (World::new(&cp, "fleet"), Start { program, kubeconfig, args, config });
         Ok(Self {
             cp,
             world,
@@ -153,19 +159,20 @@ impl Fleet {
     /// Adds a part from [`Self::namespaces`] to the scope, so that all its namespaces need the class at once.
     pub(crate) fn open(&mut self, part: &str, namespaces: usize) -> Result<()> {
         self.closed.remove(part);
-        self.start.config = self.scope();
+        self.start.config = self.config();
         self.operator()?.reconfigure(&self.start.config)?;
         self.bound += namespaces;
         Ok(())
     }
 
-    /// The scope: all namespaces except the parts that are not open.
-    fn scope(&self) -> String {
+    /// The configuration, whose scope has all namespaces except the parts that are not open.
+    fn config(&self) -> String {
         let closed: Vec<_> = self.closed.iter().collect();
         let but = json!({ "key": PART, "operator": "NotIn", "values": closed });
         let all_but: Vec<_> = (!closed.is_empty()).then_some(but).into_iter().collect();
         let policy = json!({ "permit": self.permit });
-        json!({ "scope": { "namespaceSelector": { "matchExpressions": all_but } }, "policy": policy }).to_string()
+        let scope = json!({ "namespaceSelector": { "matchExpressions": all_but } });
+        json!({ "controller": controller_settings(), "scope": scope, "policy": policy }).to_string()
     }
 
     /// Stops the controller.
@@ -200,7 +207,7 @@ impl Fleet {
         let (accounts, maps) = (self.count::<ServiceAccount>().await?, self.count::<ConfigMap>().await?);
         if of_class {
             self.closed.insert(part.to_owned());
-            self.start.config = self.scope();
+            self.start.config = self.config();
         }
         let world = &self.world;
         let made = (0..count).map(|i| async move {
