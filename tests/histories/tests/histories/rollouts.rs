@@ -1,7 +1,6 @@
 //! Histories of one class with canaries, health, pauses, reverts and promotion (C70 to C78, C131, C125).
 
 mod created_again;
-mod search;
 mod second_edit;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -15,8 +15,6 @@ use nsclass_histories::{
 use nsclass_shared::api::{ClassStatus, Host, Promotion, get_condition};
 use serde_json::{Value, json};
 
-use crate::rollouts::{OWNER, PAUSE, STAGE};
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Name {
     Canary,
@@ -25,6 +23,10 @@ pub(super) enum Name {
 }
 
 const SIZE: &str = "var.nsclass.io/size";
+const STAGE: &str = "var.nsclass.io/stage";
+/// Every version of the class needs this label.
+const OWNER: &str = "owner";
+const PAUSE: i64 = 60;
 
 pub(super) const NAMES: [Name; 3] = [Name::Canary, Name::SecondCanary, Name::Production];
 
