@@ -97,7 +97,7 @@ impl Fleet {
         let period = (args.memory_only || args.elsewhere).then_some("--periodic-pass-seconds=86400");
         let args = ["--log-format=json"].into_iter().chain(period).map(str::to_owned).chain(workers).collect();
         let config = json!({ "controller": controller_settings() }).to_string();
-        let (world, start) = (World::new(&cp, "fleet"), Start { program, kubeconfig, args, config });
+        let (world, start) = (World::new(&cp, "fleet"), Start { program, kubeconfig, config, args });
         Ok(Self {
             cp,
             world,
