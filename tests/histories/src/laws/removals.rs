@@ -120,7 +120,7 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
 }
 
 fn must_stay(
-    Reconcile { model, name, after, applies, .. }: &Reconcile<'_>,
+    Reconcile { world, model, name, before, after, applies, .. }: &Reconcile<'_>,
     thing: Item,
     origin: Option<&Origin>,
 ) -> bool {
@@ -137,7 +137,13 @@ fn must_stay(
     });
     // A class orphans a grant only if the namespace is left without a class (C51).
     let is_grant_under_class = GRANTS.contains(&thing) && *applies;
-    thing == Item::Data || is_source || (is_orphaned && !is_grant_under_class)
+    // A copy goes if the new class has it from another source, also if that is missing (C64).
+    let defined = model.revision(after.class(), after.revision).and_then(|it| defines(it, name, &after.labels));
+    let new_source = defined.and_then(|all| Some(all.get(&Item::Login)?.spec.source()));
+    let is_missing = |source: &str| world.operator.sources().keys().all(|it| it.namespace != source);
+    let has_lost_its_source =
+        thing == Item::Login && after.class() != before.bound && new_source.is_some_and(is_missing);
+    thing == Item::Data || is_source || (is_orphaned && !is_grant_under_class && !has_lost_its_source)
 }
 
 fn note_origins(reconcile: &Reconcile<'_>, origins: &mut BTreeMap<Item, Origin>) {

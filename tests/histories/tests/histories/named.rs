@@ -556,3 +556,14 @@ fn c77_an_exception_that_is_over_gives_its_object_back_unless_it_is_also_in_the_
     assert_eq!(world.view("n0").managed.get(&Policy), world.view("n1").managed.get(&Policy));
     assert!(!world.view("n0").managed.contains_key(&Map));
 }
+
+#[test]
+fn c51_c64_a_copy_goes_in_a_switch_to_a_missing_source_although_its_old_class_orphans() {
+    let of_missing_source = Spec { value: 2, ..spec(&[Item::Login]) };
+    let mut world = World::new([spec(&[Data]), Spec { orphans: true, ..spec(&[Item::Login, Map]) }, of_missing_source]);
+
+    play(&mut world, [Event::Remove(vec!["n0"]), Event::Label(vec!["n2"], CLASS, Some("two"))]);
+
+    assert!(!world.view("n2").things.contains_key(&Item::Login));
+    assert!(world.view("n2").has_unmanaged(Map));
+}
