@@ -159,6 +159,10 @@ fn note_origins(reconcile: &Reconcile<'_>, origins: &mut BTreeMap<Item, Origin>)
             }
             // An object that two classes have changes hands, also if it cannot be updated yet (C04).
             Some(_) => drop(origins.remove(thing)),
+            // A switch has ended this grant, also if the namespace loses its new class while the removal waits (C51).
+            None if GRANTS.contains(thing) && origins.get(thing).is_some_and(|it| it.class != after.class()) => {
+                origins.remove(thing);
+            }
             None => {
                 let origin = origins.get_mut(thing).filter(|it| it.class == after.class() && !it.is_taken_away);
                 if let Some(origin) = origin {
