@@ -24,6 +24,10 @@ pub struct Exception {
     /// The annotations no longer have this entry, and it stays only because another one looks like a slip of it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub mistyped: bool,
+    /// Its object is a grant that the class has given. If the exception has an end, the grant goes then, unless the class
+    /// still has it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub granted: bool,
 }
 
 impl Exception {

@@ -6,14 +6,15 @@ use nsclass_shared::api::{ExceptionCounts, ExceptionState};
 use nsclass_testkit::{Identity, World, eventually};
 use serde_json::{Value, json};
 
-use super::{GRANT, MAP, Object, POLICY, QUOTA, deny, item, map};
+use super::{GRANT, MAP, Object, POLICY, QUOTA, annotated, deny, item, map};
 use crate::{
-    helpers::classes::{Stage, class_says, items, says},
+    helpers::classes::{Stage, class_says, follows, items, says},
     namespaces::plan::nsclass,
 };
 
 const ADMINS: &str = "var.nsclass.io/admins";
 const EXCEPT: &str = "nsclass.io/except";
+const EXCEPT_UNTIL: &str = "nsclass.io/except-until";
 const LOCK: &str = "/metadata/annotations/nsclass.io~1drift";
 const RBAC: &str = "rbac.authorization.k8s.io";
 
@@ -140,4 +141,37 @@ async fn c77_a_typo_in_an_entry_keeps_the_object_of_the_team() -> Result<()> {
 
     annotate(&world, json!({ EXCEPT: "Secret/later" })).await?;
     about.has(LOCK, json!("Repair")).await.map(drop)
+}
+
+#[tokio::test]
+async fn c77_a_grant_that_its_class_has_dropped_goes_at_the_end_of_its_exception() -> Result<()> {
+    let world = Stage::open("c77-dropped").await?;
+    let grant = |name| item(GRANT, name, json!({ "roleRef": role("view"), "subjects": groups(&["web"]) }));
+    let orphaned = annotated(grant("orphaned"), "on-delete", "Orphan");
+    world.class("std", items(&[deny(), grant("timed"), grant("lasting"), orphaned])).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    world.ready("pay", "std").await?;
+    let [timed, lasting, orphaned] = ["timed", "lasting", "orphaned"].map(|name| Object(&world, "pay", GRANT, name));
+    let until = |time| format!("RoleBinding/timed={time},RoleBinding/orphaned={time}");
+
+    // The group gets a stronger role for a while, and the class drops all three items meanwhile.
+    annotate(&world, json!({ EXCEPT: "RoleBinding/lasting", EXCEPT_UNTIL: until("2099-01-01T00:00:00Z") })).await?;
+    timed.has(LOCK, Value::Null).await?;
+    timed.delete().await?;
+    timed.create(json!({ "roleRef": role("admin"), "subjects": groups(&["web"]) })).await?;
+    follows(&world, "pay", &world.class("std", items(&[deny()])).await?).await?;
+    ensure!(!timed.get().await?.is_null(), "it was deleted before the end");
+
+    annotate(&world, json!({ EXCEPT: null, EXCEPT_UNTIL: until("2020-01-01T00:00:00Z") })).await?;
+    eventually("the exceptions are over", async || {
+        let status = world.ready("pay", "std").await?.status.context("no status")?;
+        ensure!(status.exceptions.is_empty(), "{status:?}");
+        Ok(())
+    })
+    .await?;
+
+    ensure!(timed.get().await?.is_null(), "the access has outlived its exception");
+    ensure!(!lasting.get().await?.is_null(), "an exception without an end has lost its object");
+    ensure!(!orphaned.get().await?.is_null(), "an orphan was deleted");
+    Ok(())
 }

@@ -27,9 +27,10 @@ pub(super) fn without_exceptions(
     if let ClassState::Accepted(_, rendering) = &mut class
         && has_exceptions
     {
-        let Rendering { desired, waiting, left_out, account, excepted, excepted_hashes, .. } = Arc::make_mut(rendering);
+        let Rendering { desired, waiting, left_out, account, excepted, excepted_objects, .. } =
+            Arc::make_mut(rendering);
         let covered = desired.iter().filter(|object| exceptions.covers_object(&object.identity));
-        excepted_hashes.extend(covered.map(|object| (object.identity.clone(), object.hash.clone())));
+        excepted_objects.extend(covered.cloned());
 
         // Returns whether the object stays in the rendering. If not, it is recorded in `excepted`.
         let mut keep_or_record = |kind: GroupKind, name: &str| {

@@ -187,8 +187,8 @@ pub struct Rendering {
     pub left_out: Vec<Waiting>,
     /// Kind and name of the objects that were taken out of this rendering, because they are exceptions.
     pub excepted: Vec<(GroupKind, String)>,
-    /// Those of them that could be rendered, each with the hash of its manifest.
-    pub excepted_hashes: Vec<(ObjectIdentity, String)>,
+    /// Those of them that could be rendered.
+    pub excepted_objects: Vec<Desired>,
     /// What the objects that give access follow while their items fail.
     pub(crate) fallbacks: Fallbacks<Desired>,
     /// The objects that give access and whose items fail, as far as their names are known.

@@ -2,27 +2,33 @@
 //! allows a later pass to take the object back (class.md C77).
 //!
 //! After its entry in the annotation is removed or over, the record is `Ending` until the object is ours again.
+//! If the class has dropped a grant during an exception with an end, the grant returns to the inventory, and is removed
+//! like any other.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use nsclass_shared::{
     api::{
         BindingStatus, Exception,
         ExceptionState::{Active, Ending, Ignored, NoMatch},
-        Host, Revision,
+        Host, OnDelete, Revision,
     },
-    class::exception::{Exceptions, names},
-    identity::ObjectIdentity,
+    class::{
+        exception::{Exceptions, names},
+        rank::{RANKED_KINDS, Rank},
+    },
+    identity::{GroupKind, ObjectIdentity},
 };
 
 use super::Records;
 use crate::{
     inventory::{
         exceptions::{names_object, released},
-        lifecycle::{Lifecycle, Removal},
+        lifecycle::{Lifecycle, Removal, Retention},
+        object::ObjectRecord,
     },
     live::host,
     namespace::input::{intent::Intent, observed::Waiting, situation::Situation},
-    object::Desired,
+    object::{Desired, ObjectRef},
 };
 
 /// The most exceptions without effect that a binding records, and the most characters of each.
@@ -49,7 +55,44 @@ impl Records {
 
         if allows_writes {
             self.exceptions = self.current_exceptions(situation, intent);
+            self.record_dropped_grants(situation, intent);
         }
+    }
+
+    /// Records the grants whose exception has come to its end, and that the namespace should no longer have.
+    fn record_dropped_grants(&mut self, situation: &Situation, intent: &Intent) {
+        let home = &situation.observed.name;
+        let is_dropped = |grant: &ObjectIdentity| match intent.rendering() {
+            Some(class) => class.partial.is_none() && !class.has(grant) && !class.may_still_have(grant),
+            None => matches!(intent, Intent::LeaveNow(..)),
+        };
+
+        let ended = self.exceptions.iter().filter(|exception| exception.state == Ending && exception.granted);
+        for grant in ended.filter_map(|exception| grant_named_by(&exception.object, home)) {
+            if !is_dropped(&grant.identity) || situation.exceptions.covers_object(&grant.identity) {
+                continue;
+            }
+            if self.object(&grant.identity).is_none() {
+                self.objects.push(ObjectRecord::new(&grant, home));
+            }
+            self.dropped_grants.push(grant.identity);
+        }
+    }
+
+    /// Whether an entry names a grant that the class has given, and whose item does not say `Orphan`.
+    fn names_given_grant(&self, entry: &str, situation: &Situation, intent: &Intent) -> bool {
+        let Some(ObjectRef { identity, .. }) = grant_named_by(entry, &situation.observed.name) else { return false };
+        let record = self.object(&identity);
+        let mut items = intent.rendering().into_iter().flat_map(|class| &class.excepted_objects);
+        let is_orphaned = match items.find(|item| item.identity == identity) {
+            Some(item) => item.settings.on_delete == Some(OnDelete::Orphan),
+            None => record.is_some_and(|record| record.lifecycle.retention == Retention::Fixed(OnDelete::Orphan)),
+        };
+
+        // `self.exceptions` are still the stored ones.
+        let is_remembered =
+            self.exceptions.iter().any(|stored| stored.granted && names_object(&stored.object, &identity));
+        !is_orphaned && (is_remembered || record.is_some_and(|record| record.state.was_created()))
     }
 
     fn current_exceptions(&self, situation: &Situation, intent: &Intent) -> Vec<Exception> {
@@ -58,6 +101,7 @@ impl Records {
         let account = status.is_some_and(BindingStatus::has_account_fields).then(|| Host::ServiceAccount.identity(""));
         let in_class = intent.rendering().map_or(&[][..], |rendering| &rendering.excepted);
 
+        let is_granted = |entry: &str| self.names_given_grant(entry, situation, intent);
         let is_active = |entry: &str| {
             // If only a part of the class is known, an entry is also active if its object is recorded or was released.
             let was_ours = || {
@@ -66,7 +110,8 @@ impl Records {
                 released(status).any(|released| released == entry) || recorded.any(|object| names_object(entry, object))
             };
             let is_in_class = in_class.iter().any(|(kind, name)| names(entry, kind, name));
-            !is_claimed && (is_in_class || (!knows_class(intent) && was_ours()))
+            let delays_removal = entries[entry].is_some() && is_granted(entry);
+            !is_claimed && (is_in_class || delays_removal || (!knows_class(intent) && was_ours()))
         };
         let (active, unused): (Vec<&str>, Vec<&str>) =
             entries.keys().map(String::as_str).partition(|entry| is_active(entry));
@@ -77,6 +122,7 @@ impl Records {
             state: if *is_claimed { Ignored } else { NoMatch },
             left_out: None,
             mistyped: false,
+            granted: is_granted(entry),
             until: entries[entry].map(Time),
         });
         let active = active.into_iter().map(|entry| Exception {
@@ -84,19 +130,26 @@ impl Records {
             state: Active,
             left_out: left_out(entry, situation, intent),
             mistyped: mistyped.contains(entry),
+            granted: is_granted(entry),
             until: entries[entry].map(Time),
         });
+        // Without an end, the exception was meant to last, so a grant that the class has dropped stays.
+        let had_an_end = |entry: &str| {
+            let mut stored = self.exceptions.iter().filter(|stored| stored.object == entry);
+            stored.any(|stored| stored.until.is_some() || (stored.state == Ending && stored.granted))
+        };
         let ended = ended.map(|entry| Exception {
             object: entry.to_owned(),
             state: Ending,
             left_out: None,
             until: None,
             mistyped: false,
+            granted: had_an_end(entry) && is_granted(entry),
         });
         active.chain(ended).chain(unused).collect()
     }
 
-    /// The exceptions to store now: without the ended ones whose objects are ours again.
+    /// The exceptions to store now: without the ended ones whose objects are ours again, or are removed.
     pub(super) fn open_exceptions(&self, intent: &Intent) -> Vec<Exception> {
         let is_ours =
             |desired: &Desired| self.object(&desired.identity).is_some_and(|object| object.state.hashes().is_some());
@@ -106,6 +159,9 @@ impl Records {
         };
 
         let is_open = |exception: &&Exception| {
+            if let Some(grant) = self.dropped_grants.iter().find(|grant| names_object(&exception.object, grant)) {
+                return self.object(grant).is_some();
+            }
             let (Some(rendering), Ending) = (intent.rendering(), exception.state) else { return true };
             let is_named = |desired: &&Desired| names_object(&exception.object, &desired.identity);
             let objects = rendering.desired.iter().filter(is_named).map(is_ours);
@@ -134,13 +190,25 @@ impl Records {
 /// (class.md C131).
 fn left_out(entry: &str, situation: &Situation, intent: &Intent) -> Option<Revision> {
     let status = situation.observed.status()?;
-    let is_edited = |(object, hash): &(ObjectIdentity, String)| {
-        let is_same = |previous: &Desired| previous.identity == *object && previous.hash == *hash;
-        names_object(entry, object) && !situation.edit.previous.iter().any(is_same)
+    let is_edited = |object: &Desired| {
+        let is_same = |previous: &Desired| previous.identity == object.identity && previous.hash == object.hash;
+        names_object(entry, &object.identity) && !situation.edit.previous.iter().any(is_same)
     };
     let arriving = situation.edit.of_canary.filter(|due| status.revision.is_some_and(|had| had != *due));
-    let edit = arriving.filter(|_| intent.rendering().is_some_and(|class| class.excepted_hashes.iter().any(is_edited)));
+    let edit =
+        arriving.filter(|_| intent.rendering().is_some_and(|class| class.excepted_objects.iter().any(is_edited)));
     edit.or_else(|| status.exceptions.iter().find(|stored| stored.object == entry)?.left_out)
+}
+
+/// The grant that an entry of this namespace names, if it names one.
+fn grant_named_by(entry: &str, home: &str) -> Option<ObjectRef> {
+    let (_, name) = entry.split_once('/')?;
+    let grants = RANKED_KINDS.iter().filter(|ranked| ranked.rank == Rank::Grant);
+    let mut kinds = grants.map(|ranked| GroupKind { group: ranked.group.into(), kind: ranked.kind.into() });
+    let kind = kinds.find(|kind| names(entry, kind, name))?;
+
+    let namespace = if kind.kind.starts_with("Cluster") { None } else { Some(home) };
+    Some(ObjectRef { identity: ObjectIdentity::new(&kind, namespace, name), version: "v1".into() })
 }
 
 /// Whether all objects of the class are known by kind and name.
