@@ -3,14 +3,14 @@
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use nsclass_shared::{
-    api::{ExceptionState, Host, OnDelete, Revision, get_condition},
+    api::{Exception, ExceptionState, Host, OnDelete, Revision, get_condition},
     names::SELECTED_ANNOTATION,
 };
 use serde_json::Value;
 
 use crate::{
     journal::Facts,
-    model::{CLASS, ENFORCE, EXCEPT, EXCEPT_UNTIL, FUTURE, Item, OUTSIDE, THINGS, Things},
+    model::{CLASS, ENFORCE, EXCEPT, EXCEPT_UNTIL, FUTURE, GRANTS, Item, OUTSIDE, THINGS, Things},
     server::Server,
 };
 
@@ -37,6 +37,8 @@ pub struct View {
     pub(crate) waiting: Things,
     /// The exceptions that the binding shows as active or ending.
     pub(crate) released: Vec<String>,
+    /// The grants of its class for which the binding has recorded an exception with an end.
+    pub(crate) granted_until: Vec<Item>,
     /// Whether the controller has set its class label.
     pub(crate) is_selected: bool,
     pub(crate) on_delete: OnDelete,
@@ -76,6 +78,9 @@ impl View {
                 .iter()
                 .filter(|it| matches!(it.state, ExceptionState::Active | ExceptionState::Ending));
             view.released = released.map(|exception| exception.object.clone()).collect();
+            let ends = |it: &&Exception| it.granted && (it.until.is_some() || it.state == ExceptionState::Ending);
+            let has_end = |grant: &Item| status.exceptions.iter().filter(ends).any(|it| it.object == grant.exception());
+            view.granted_until = GRANTS.into_iter().filter(has_end).collect();
         }
         let is_recorded = |key: &str| server.status().is_some_and(|it| it.fields.iter().any(|it| it.id.key == key));
         for thing in THINGS.into_iter().filter(|_| server.is_active()) {

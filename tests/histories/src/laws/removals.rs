@@ -21,13 +21,14 @@ pub(super) struct Origin {
 }
 
 impl Reconcile<'_> {
-    /// What it lost, but for grants that may go at once: in a namespace whose guarded keys were changed, and beside a removal that
-    /// waits (C47, C50). The laws of access say who must keep a grant.
+    /// What it lost, but for grants that may go at once: in a namespace whose guarded keys were changed, beside a removal that
+    /// waits, and at the end of an exception (C47, C50, C77). The laws of access say who must keep a grant.
     fn removed(&self) -> impl Iterator<Item = Item> {
         // While no class can be applied, only the inventory shows that a removal waits.
         let waits = self.before.says("RemovalsWaiting", "True") || !self.before.waiting.is_empty();
         let is_later = move |grant| waits && !self.before.waiting.contains_key(&grant);
-        let goes_at_once = move |grant| self.keys.have_changed() || is_later(grant);
+        let goes_at_once =
+            move |grant| self.keys.have_changed() || is_later(grant) || self.before.granted_until.contains(&grant);
         self.lost().filter(move |thing| !(GRANTS.contains(thing) && goes_at_once(*thing)))
     }
 
@@ -49,9 +50,12 @@ impl Reconcile<'_> {
 
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Reconcile { world, model, before, after, .. } = reconcile;
-    // A grant with our marks is recorded when it is found (C52).
-    let is_ours =
-        |thing| before.managed.contains_key(&thing) || (GRANTS.contains(&thing) && before.marked.contains(&thing));
+    // A grant with our marks is recorded when it is found (C52), and so is one whose exception has come to its end (C77).
+    let is_ours = |thing| {
+        before.managed.contains_key(&thing)
+            || (GRANTS.contains(&thing) && before.marked.contains(&thing))
+            || before.granted_until.contains(&thing)
+    };
     reconcile.law(Law::DeletesOnlyItsOwn, before.things != before.managed, reconcile.lost().all(is_ours));
     let waits = after.says("RemovalsWaiting", "True");
     let may_go = |thing| GRANTS.contains(&thing) && reconcile.waits_for_failed_successor() && !is_large(reconcile);
