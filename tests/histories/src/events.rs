@@ -7,7 +7,9 @@ use proptest::{
 
 use crate::{
     claims,
-    model::{CLASS, CLASSES, ITEMS, Item, Mistake, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, THINGS, USERS},
+    model::{
+        CLASS, CLASSES, GRANTS, ITEMS, Item, Mistake, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, THINGS, USERS,
+    },
 };
 
 /// A list of namespaces is a script that changes them at once.
@@ -138,6 +140,8 @@ fn of_people() -> impl Strategy<Value = Event> {
             _ => Event::ExceptUntil(namespaces, things),
         }),
         2 => namespaces(all).prop_map(Event::Customise),
+        4 => namespaces(all).prop_map(|namespaces| Event::ExceptUntil(namespaces, GRANTS.to_vec())),
+        3 => namespaces(all).prop_map(Event::ExceptionsEnd),
         8 => (select(vec!["base", "one", "one", "two"]), spec()).prop_map(|(class, spec)| Event::Write(class, spec)),
         2 => class().prop_map(Event::Orphan),
         1 => class().prop_map(Event::GoOn),

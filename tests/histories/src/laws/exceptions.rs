@@ -1,7 +1,7 @@
 //! What happens to exceptions (C77).
 
 use super::{Law, Reconcile};
-use crate::model::{GRANTS, Item, Mistake, THINGS, defines};
+use crate::model::{GRANTS, Item, Mistake, THINGS, defines, misnames};
 
 pub(super) fn check(reconcile: &Reconcile<'_>) {
     let Reconcile { world, model, name, before, after, .. } = reconcile;
@@ -15,7 +15,15 @@ pub(super) fn check(reconcile: &Reconcile<'_>) {
         );
     }
     let classes = model.revision(after.class(), after.revision).filter(|_| reconcile.applies);
-    for (thing, definition) in classes.and_then(|it| defines(it, name, &after.labels)).unwrap_or_default() {
+    let Some(defined) = classes.and_then(|it| defines(it, name, &after.labels)) else { return };
+    for grant in before.granted_until.iter().filter(|grant| !grant.is_excepted(&after.labels)) {
+        // An item of an unknown kind can be its item with a typo (C36), and a large removal waits (C47).
+        let may_stay = defined.contains_key(grant)
+            || classes.is_some_and(|classes| misnames(classes, after.class(), *grant))
+            || after.says("RemovalsWaiting", "True");
+        reconcile.law_about(grant, Law::ExceptionTakenBack, !may_stay, !after.things.contains_key(grant));
+    }
+    for (thing, definition) in defined {
         // Its item is wrong (C36), or its source does not exist (C64).
         let is_blocked = definition.spec.mistake_in(thing) == Some(Mistake::Field)
             || (thing == Item::Login

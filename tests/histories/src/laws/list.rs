@@ -24,7 +24,7 @@ laws! {
         NamedSubjectsStay: "a subject that stays named keeps a role binding (C50)",
         ExceptionUntouched: "an exception is not created, changed or deleted (C77)",
         ExceptionUnlocked: "an exception is unlocked (C77)",
-        ExceptionTakenBack: "when an exception ends, the object is taken back (C77)",
+        ExceptionTakenBack: "when an exception ends, the object is taken back, and a dropped grant goes if it had an end (C77)",
         ExceptionConfirmed: "only the API server can end an exception (C53, C77)",
         BrokenClassGivesGuardrails: "a broken class gives only guardrails (C61)",
         NoTakeover: "what others made is not taken over (C33, C56)",

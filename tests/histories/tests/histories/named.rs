@@ -558,6 +558,29 @@ fn c77_an_exception_that_is_over_gives_its_object_back_unless_it_is_also_in_the_
 }
 
 #[test]
+fn c77_a_grant_that_its_class_has_dropped_goes_when_its_exception_is_over() {
+    let keeping = |world: &World, thing| -> Vec<_> {
+        NAMESPACES.into_iter().filter(|name| world.view(name).has_unmanaged(thing)).collect()
+    };
+    for cut in 0..8 {
+        let mut world = world(spec(&[Policy, Map, Grant]));
+        play(&mut world, [Event::ExceptUntil(vec!["n0"], vec![Map, Grant]), Event::Except(vec!["n1"], vec![Grant])]);
+        play(&mut world, [Event::Customise(vec!["n0"]), Event::Write("one", spec(&[Policy]))]);
+        world.rest();
+        assert_eq!(keeping(&world, Grant), ["n0", "n1"]);
+
+        let timing = Timing { cut: Some(cut), killed: true, ..Timing::default() };
+        world.play(&Event::ExceptionsEnd(vec!["n0"]), timing);
+        play(&mut world, [Event::Except(vec!["n1"], Vec::new())]);
+
+        // The exception of n1 had no end, and a ConfigMap can hold data.
+        assert_eq!(keeping(&world, Grant), ["n1"], "interrupted after {cut} requests");
+        assert_eq!(keeping(&world, Map), ["n0"]);
+        assert!(world.view("n0").says("Ready", "True"));
+    }
+}
+
+#[test]
 fn c51_c64_a_copy_goes_in_a_switch_to_a_missing_source_although_its_old_class_orphans() {
     let of_missing_source = Spec { value: 2, ..spec(&[Item::Login]) };
     let mut world = World::new([spec(&[Data]), Spec { orphans: true, ..spec(&[Item::Login, Map]) }, of_missing_source]);
