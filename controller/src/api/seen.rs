@@ -39,8 +39,9 @@ const MAX_VALUE_BYTES: usize = 1 << 10;
 /// The maximum number of names in a list, for messages.
 const MAX_NAMES: usize = 10;
 /// The labels and annotations that show who owns an object, how it was applied, and whether it must stay.
-const RELEVANT_KEYS: [&str; 11] = [
+const RELEVANT_KEYS: [&str; 12] = [
     names::ADOPT_FOR_ANNOTATION,
+    names::DRIFT_ANNOTATION,
     names::ELSEWHERE_ANNOTATION,
     names::ON_DELETE_ANNOTATION,
     names::MANAGED_LABEL,

@@ -79,6 +79,41 @@ async fn c48_c151_the_recreate_of_a_class_spares_an_orphan_until_its_item_says_r
     Ok(())
 }
 
+#[tokio::test]
+async fn c48_neither_another_drift_nor_another_class_recreates_an_object_whose_item_is_the_same() -> Result<()> {
+    struct Case {
+        namespace: &'static str,
+        first_drift: &'static str,
+        next_class: &'static str,
+    }
+    let world = Stage::open("c48-same").await?;
+    let item = config_map("settings", &json!({ "v": "class" }));
+    let class = |drift| json!({ "drift": drift, "immutable": "Recreate", "resources": [item] });
+
+    for Case { namespace, first_drift, next_class } in [
+        Case { namespace: "drift", first_drift: "Report", next_class: "drift" },
+        Case { namespace: "rename", first_drift: "Repair", next_class: "renamed" },
+    ] {
+        world.class(namespace, class(first_drift)).await?;
+        world.namespace(namespace).of_class(namespace).create().await?;
+        world.ready(namespace, namespace).await?;
+        // Only a recreation could undo this change of the team.
+        let of_team = Patch::Merge(json!({ "immutable": true, "data": { "v": "team" } }));
+        let before = maps(&world, namespace).patch("settings", &PatchParams::default(), &of_team).await?;
+        world.not_ready(namespace, "Drifted").await?;
+
+        world.class(next_class, class("Repair")).await?;
+        world.join(namespace, next_class).await?;
+
+        eventually("the recreation is refused", async || {
+            says(&world.not_ready(namespace, "Drifted").await?, &["it differs in an immutable field"])
+        })
+        .await?;
+        ensure!(maps(&world, namespace).get("settings").await?.uid() == before.uid(), "{namespace}: it was recreated");
+    }
+    Ok(())
+}
+
 /// Refuses the creation of `ConfigMap`s with the value `bad` in the namespace `pay`.
 async fn refuse_bad_creations(world: &Stage) -> Result<()> {
     let policy = format!(

@@ -184,18 +184,49 @@ impl Desired {
             return Some(false);
         }
 
+        if !live.annotations.contains_key(names::OWNER_UID_ANNOTATION) {
+            return None;
+        }
+        Some(*mark != self.hash_with_marks_of(live, &[OWNER_MARK])?)
+    }
+
+    /// Whether an object of ours was made from this very item, perhaps in another class or under another `drift`.
+    pub(crate) fn is_item_of(&self, live: &LiveObject) -> bool {
+        let hash = self.hash_with_marks_of(live, &[OWNER_MARK, CLASS_MARK, DRIFT_MARK]);
+        hash.is_some() && hash.as_ref() == live.annotations.get(names::RENDERED_ANNOTATION)
+    }
+
+    /// The hash of the manifest, if these marks were as the live object has them.
+    fn hash_with_marks_of(&self, live: &LiveObject, marks: &[Mark]) -> Option<String> {
         let mut hashed = Value::clone(&self.manifest);
+        for &Mark { field, key } in marks {
+            let live_keys = if field == "labels" { &live.labels } else { &live.annotations };
+            let keys = hashed["metadata"].get_mut(field)?.as_object_mut()?;
+            match live_keys.get(key) {
+                Some(value) => keys.insert(key.into(), value.as_str().into()),
+                None => keys.remove(key),
+            };
+        }
+
         let annotations = hashed.pointer_mut("/metadata/annotations")?.as_object_mut()?;
         annotations.remove(names::RENDERED_ANNOTATION);
-        let owner_uid = live.annotations.get(names::OWNER_UID_ANNOTATION)?;
-        annotations.insert(names::OWNER_UID_ANNOTATION.into(), owner_uid.as_str().into());
         if annotations.contains_key(names::SOURCE_VERSION_ANNOTATION) {
             // The version of the source stands for the data of a copy.
             hashed.as_object_mut()?.retain(|field, _| field != "data" && field != "binaryData");
         }
-        Some(*mark != short_hash(&hashed))
+        Some(short_hash(&hashed))
     }
 }
+
+/// A label or annotation that the hash covers, although it is no content of the item.
+struct Mark {
+    field: &'static str,
+    key: &'static str,
+}
+
+const OWNER_MARK: Mark = Mark { field: "annotations", key: names::OWNER_UID_ANNOTATION };
+const CLASS_MARK: Mark = Mark { field: "labels", key: names::OBJECT_CLASS_LABEL };
+const DRIFT_MARK: Mark = Mark { field: "annotations", key: names::DRIFT_ANNOTATION };
 
 /// Moves `stringData` of a Secret into `data`, as the API server does. Otherwise managedFields would contain only
 /// `stringData`, which stored Secrets do not have: changes of the keys would not be detected, and keys that are removed

@@ -25,7 +25,8 @@ impl<C: Cluster> Applier<'_, '_, C> {
             let message = "it differs in an immutable field, and adoption never deletes an object";
             return Err(fail(Reason::ImmutableField, message.into()));
         }
-        if !self.is_edit(&live) && !self.desired.owns_its_name() {
+        let has_item_changed = self.is_edit(&live) && !self.desired.is_item_of(&live);
+        if !has_item_changed && !self.desired.owns_its_name() {
             return Err(self.drifted("it differs in an immutable field"));
         }
         if self.desired.identity.group_kind().is_stateful_set()
