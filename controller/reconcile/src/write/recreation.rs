@@ -57,7 +57,7 @@ fn remove(map: &mut Value, field: &str) {
 /// Whether this refusal of the dry run would also meet the real creation. A tenant must not keep an old guardrail or
 /// grant by filling a quota.
 pub(crate) fn is_obstacle(desired: &Desired, old: &Value, refusal: &Refusal) -> bool {
-    let deletion_makes_room = || asks_for_no_more(desired, old) && is_within_limits(&refusal.message);
+    let deletion_makes_room = || asks_for_no_more(desired, old) && gets_room(old, &refusal.message);
     let is_harmless_quota =
         refusal.reason == Reason::QuotaExceeded && (desired.rank() != Rank::Plain || deletion_makes_room());
     !is_harmless_quota
@@ -112,9 +112,23 @@ fn is_at_most(new: &Value, old: &Value) -> bool {
     new == old || nanos(new).zip(nanos(old)).is_some_and(|(new, old)| new <= old)
 }
 
+/// Whether the old object gives back a resource of a quota, such as `requests.cpu`. A container that does not name it has
+/// none, but a `LimitRange` can give its successor some.
+fn gives_back(old: &Value, resource: &str) -> bool {
+    let (list, name) = match resource.split_once('.') {
+        _ if resource == "pods" || resource.starts_with("count/") => return true,
+        Some((list @ ("requests" | "limits"), name)) => (list, name),
+        _ => ("requests", resource),
+    };
+    let mut containers = elements(&old["spec"]["containers"]).chain(elements(&old["spec"]["initContainers"]));
+    containers.all(|container| !container["resources"][list][name].is_null())
+}
+
+/// Whether the deletion of the old object makes room in the quota that has refused the new one.
+///
 /// Reads `exceeded quota: NAME, requested: pods=1, used: pods=2, limited: pods=2`. A quota of 0 has the same words as a
 /// full one, but the old object is then above its limit.
-fn is_within_limits(message: &str) -> bool {
+fn gets_room(old: &Value, message: &str) -> bool {
     let amounts = |label: &str| -> Option<BTreeMap<&str, i128>> {
         let (_, rest) = message.split_once(&format!(", {label}: "))?;
         let list = rest.split(", ").next()?.split(',').map(|entry| entry.split_once('='));
@@ -126,7 +140,7 @@ fn is_within_limits(message: &str) -> bool {
     };
 
     requested.iter().all(|(resource, requested)| match (used.get(resource), limited.get(resource)) {
-        (Some(used), Some(limited)) => requested <= used && used <= limited,
+        (Some(used), Some(limited)) => requested <= used && used <= limited && gives_back(old, resource),
         _ => false,
     })
 }
@@ -212,6 +226,20 @@ mod tests {
                 case.name
             );
         }
+    }
+
+    #[test]
+    fn c48_a_quota_is_an_obstacle_if_a_limit_range_gives_the_new_pod_what_the_old_one_lacks() {
+        let message =
+            "exceeded quota: few, requested: requests.cpu=900m, used: requests.cpu=1, limited: requests.cpu=1";
+        let refusal = Refusal { reason: Reason::QuotaExceeded, message: message.to_owned() };
+        let is_obstacle_for = |resources: Value| {
+            let spec = json!({ "containers": [{ "name": "web", "resources": resources }] });
+            is_obstacle(&desired("Pod", &spec), &json!({ "spec": spec }), &refusal)
+        };
+
+        assert!(is_obstacle_for(json!({})));
+        assert!(!is_obstacle_for(json!({ "requests": { "cpu": "900m" } })));
     }
 
     #[test]
