@@ -10,6 +10,7 @@ use kube::{
 use nsclass_shared::{
     api::NamespaceClass,
     class::{CompiledClass, ReadClass},
+    text::first_few,
 };
 use serde_json::Value;
 
@@ -57,7 +58,9 @@ pub(crate) async fn with_included(mut classes: Vec<NamedClass>, client: Option<&
             stored = Some(Reader::new(client.clone()).classes().await?);
         }
         let Some(found) = stored.as_ref().and_then(|stored| stored.get(&name)) else {
-            print_warning(&format!("the included class {name} was not found, so it is not checked"));
+            let including = classes.iter().filter(|class| class.compiled.includes().contains(&name));
+            let including = first_few(including.map(|class| &class.name), ", ");
+            print_warning(&format!("the class {name}, included by {including}, was not found, so it is not checked"));
             continue;
         };
         let class = NamedClass::of(&name, found.data["spec"].clone())?;
