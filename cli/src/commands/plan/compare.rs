@@ -37,9 +37,12 @@ use super::{
     },
     report::Report,
 };
-use crate::preview::{
-    classes::{Classes, Environment, class_of},
-    existing::ExistingObjects,
+use crate::{
+    output::progress,
+    preview::{
+        classes::{Classes, Environment, class_of},
+        existing::ExistingObjects,
+    },
 };
 use groups::Groups;
 use namespace::Comparison;
@@ -47,7 +50,11 @@ use namespace::Comparison;
 /// What the change does, in whichever order it arrives. Also returns the classes after it.
 pub(super) fn in_any_order<'a>(input: &'a Input, files: &Files) -> Result<(Report, Classes<'a>)> {
     let Input { cluster, edit, environment, removed_keys, existing, .. } = input;
-    let (mut report, next) = compare(cluster, edit, environment, existing).map_err(|error| files.locate(error))?;
+    progress(&format!("comparing {} namespaces", cluster.namespaces.len()));
+    let compared = compare(cluster, edit, environment, existing);
+    progress("");
+
+    let (mut report, next) = compared.map_err(|error| files.locate(error))?;
     report.wrong_orders = timing::wrong_orders(cluster, edit, environment, existing, &report, &next);
     timing::on_resume(cluster, edit, environment, existing, &mut report);
     report.skipped.clone_from(&files.skipped);
