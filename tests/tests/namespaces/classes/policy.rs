@@ -1,12 +1,12 @@
 //! Items that a class must not have (class.md C14, C15, C19–C23), without admission.
 
 use anyhow::{Result, ensure};
-use nsclass_testkit::eventually;
+use nsclass_testkit::{Identity, eventually};
 use serde_json::{Value, json};
 
 use crate::{
     helpers::classes::{Stage, config_map, ensure_maps, follows, items, objects, refused, says},
-    namespaces::classes::configuration::Configured,
+    namespaces::{classes::configuration::Configured, plan::nsclass},
 };
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
@@ -207,6 +207,23 @@ async fn c19_rbac_objects_cannot_use_values_that_tenants_can_set() -> Result<()>
         ],
     )
     .await
+}
+
+#[tokio::test]
+async fn c19_a_stored_guardrail_that_reads_a_key_of_tenants_is_applied_and_fails_the_check() -> Result<()> {
+    let world = Stage::open("c19-check").await?;
+    let hard = json!({ "pods": "{{ .Namespace.Labels.allowed-pods }}" });
+    let quota =
+        json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "few" }, "spec": { "hard": hard } });
+    world.class("std", items(&[quota])).await?;
+    world.namespace("pay").of_class("std").label("allowed-pods", "4").create().await?;
+    world.ready("pay", "std").await?;
+
+    let (code, said) = nsclass(world.cp, &Identity::Admin, &["check", "--timeout=1"]).await?;
+
+    ensure!(code == 1, "{said}");
+    let remedy = said.lines().find(|line| line.contains("policy.guardedKeys")).unwrap_or(&said);
+    says(remedy, &["add these keys", "allowed-pods"])
 }
 
 #[tokio::test]

@@ -547,3 +547,16 @@ fn c90_a_constant_target_gives_an_item_for_another_namespace_and_its_permit() {
     );
     assert!(import.imported[0].differences().any(|difference| difference.contains("adopt-for")));
 }
+
+#[test]
+fn c19_c90_a_guardrail_that_reads_a_key_of_tenants_is_imported_only_with_that_key_guarded() {
+    let data = json!({ "spec": { "hard": { "pods": "{{request.object.metadata.labels.pods}}" } } });
+    let quota = [policy(&json!({}), &json!({ "kind": "ResourceQuota", "data": data }))];
+
+    let unguarded = imported(&quota, &[]);
+    let guarded = imported(&quota, &["pods"]);
+
+    assert!(unguarded.imported.is_empty());
+    insta::assert_snapshot!(unguarded.refused[0].reason, @"its guardrail reads the key pods, which tenants can set; add pods to the value policy.guardedKeys, and import the rule with --guarded-key pods");
+    assert_eq!((guarded.imported.len(), guarded.refused.len()), (1, 0));
+}
