@@ -164,7 +164,8 @@ pub struct BindingStatus {
     #[schemars(schema_with = "fields_schema")]
     pub fields: Vec<FieldEntry>,
     /// The objects that the annotations `nsclass.io/except` and `nsclass.io/except-until` of the namespace name. Each entry
-    /// has `object`, `state` and, if it ends by itself, `until`. `granted` marks a grant that the class has given.
+    /// has `object`, `state` and, if it ends by itself, `until`. A grant of the class has `grantUid`, and `endsGrant` if it
+    /// goes at the end unless the class still has it.
     /// `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace.
     /// `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]

@@ -24,17 +24,20 @@ pub struct Exception {
     /// The annotations no longer have this entry, and it stays only because another one looks like a slip of it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub mistyped: bool,
-    /// Its object is a grant that the class has given. If the exception has an end, the grant goes then, unless the class
-    /// still has it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub granted: bool,
+    /// If its object is a grant that the class has given, and that is no orphan: its UID.
+    #[serde(default, rename = "grantUid", skip_serializing_if = "Option::is_none")]
+    pub grant_uid: Option<String>,
+    /// That grant goes with the exception, unless the class still has it. The entry has an end, even if that is mistyped.
+    #[serde(default, rename = "endsGrant", skip_serializing_if = "std::ops::Not::not")]
+    pub ends_grant: bool,
 }
 
 impl Exception {
     /// What it does, and until when, for people.
     pub fn meaning(&self) -> String {
         let remedy = if self.mistyped { "; its entry looks mistyped, so correct or remove that" } else { "" };
-        format!("{}{}{remedy}", self.state.meaning(), self.end())
+        let deletion = if self.ends_grant { "; at its end, it is deleted unless the class has it" } else { "" };
+        format!("{}{}{deletion}{remedy}", self.state.meaning(), self.end())
     }
 
     /// The words ` until TIME`, or nothing.

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use nsclass_shared::{
-    api::{Exception, ExceptionState, Host, OnDelete, Revision, get_condition},
+    api::{ExceptionState, Host, OnDelete, Revision, get_condition},
     names::SELECTED_ANNOTATION,
 };
 use serde_json::Value;
@@ -78,8 +78,8 @@ impl View {
                 .iter()
                 .filter(|it| matches!(it.state, ExceptionState::Active | ExceptionState::Ending));
             view.released = released.map(|exception| exception.object.clone()).collect();
-            let ends = |it: &&Exception| it.granted && (it.until.is_some() || it.state == ExceptionState::Ending);
-            let has_end = |grant: &Item| status.exceptions.iter().filter(ends).any(|it| it.object == grant.exception());
+            let has_end =
+                |grant: &Item| status.exceptions.iter().any(|it| it.ends_grant && it.object == grant.exception());
             view.granted_until = GRANTS.into_iter().filter(has_end).collect();
         }
         let is_recorded = |key: &str| server.status().is_some_and(|it| it.fields.iter().any(|it| it.id.key == key));

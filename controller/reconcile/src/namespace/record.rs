@@ -28,9 +28,9 @@ pub(crate) struct Records {
     pub(crate) objects: Vec<ObjectRecord>,
     pub(crate) fields: Vec<FieldRecord>,
     exceptions: Vec<Exception>,
-    /// The grants that the class has dropped during an exception which has come to its end. They are removed although
-    /// they have no marks.
-    pub(crate) dropped_grants: Vec<ObjectIdentity>,
+    /// The grants that have returned to the inventory at the end of their exception. They have no marks, so only their UID
+    /// shows that they are ours.
+    pub(crate) ended_grants: Vec<ObjectIdentity>,
     /// The values of the variables, unless the stored ones stay.
     values: Option<BTreeMap<String, String>>,
     /// The revision that an undo takes back.
@@ -47,7 +47,7 @@ impl Records {
             objects: inventory.iter().map(ObjectRecord::read).collect(),
             fields: status.fields.iter().map(|entry| FieldRecord::read(entry, &observed.name)).collect(),
             exceptions: status.exceptions.clone(),
-            dropped_grants: Vec::new(),
+            ended_grants: Vec::new(),
             values: None,
             undone: None,
         }

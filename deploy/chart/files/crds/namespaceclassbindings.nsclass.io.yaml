@@ -97,7 +97,7 @@ spec:
                 maxItems: 16
                 x-kubernetes-preserve-unknown-fields: true
               exceptions:
-                description: "The objects that the annotations `nsclass.io/except` and `nsclass.io/except-until` of the namespace name. Each entry has `object`, `state` and, if it ends by itself, `until`. `granted` marks a grant that the class has given. `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace. `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet."
+                description: "The objects that the annotations `nsclass.io/except` and `nsclass.io/except-until` of the namespace name. Each entry has `object`, `state` and, if it ends by itself, `until`. A grant of the class has `grantUid`, and `endsGrant` if it goes at the end unless the class still has it. `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace. `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet."
                 x-kubernetes-preserve-unknown-fields: true
               failingSince:
                 description: >-

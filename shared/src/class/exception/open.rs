@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use super::{entries, names, unreadable_ends};
+use super::{End, entries, names, unreadable_ends};
 use crate::{
     identity::{GroupKind, ObjectIdentity},
     names::HOME_LABEL,
@@ -17,6 +17,8 @@ pub struct Exceptions {
     pub entries: BTreeMap<String, Option<Timestamp>>,
     /// Those of the `entries` that the annotations now have only in a mistyped form. The reconcile adds them.
     pub mistyped: BTreeSet<String>,
+    /// Those of the `entries` that are meant to end, also if their time cannot be read.
+    pub temporary: BTreeSet<String>,
     /// Those whose time is over.
     pub over: BTreeSet<String>,
     /// A sentence for each whose time cannot be read.
@@ -33,7 +35,9 @@ impl Exceptions {
     pub fn of(labels: &BTreeMap<String, String>, annotations: &BTreeMap<String, String>, now: Timestamp) -> Self {
         let is_claimed = labels.contains_key(HOME_LABEL);
         let (over, open): (Vec<_>, Vec<_>) = entries(annotations).into_iter().partition(|(_, end)| end.has_passed(now));
+        let temporary = open.iter().filter(|(_, end)| *end != End::Never);
         Self {
+            temporary: temporary.map(|(entry, _)| (*entry).to_owned()).collect(),
             entries: open.into_iter().map(|(entry, end)| (entry.to_owned(), end.time())).collect(),
             over: over.into_iter().map(|(entry, _)| entry.to_owned()).collect(),
             unreadable: if is_claimed { Vec::new() } else { unreadable_ends(annotations) },

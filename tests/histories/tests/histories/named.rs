@@ -590,3 +590,15 @@ fn c51_c64_a_copy_goes_in_a_switch_to_a_missing_source_although_its_old_class_or
     assert!(!world.view("n2").things.contains_key(&Item::Login));
     assert!(world.view("n2").has_unmanaged(Map));
 }
+
+#[test]
+fn c50_c77_a_grant_that_a_failed_item_keeps_beyond_its_exception_is_reported() {
+    let mut world = world(spec(&[Policy, Map, Grant]));
+    let mistyped = Spec { mistake: Some((Grant, Mistake::Kind)), ..spec(&[Policy, Map, Grant]) };
+    play(&mut world, [Event::ExceptUntil(vec!["n0"], vec![Grant]), Event::Write("one", mistyped)]);
+
+    play(&mut world, [Event::ExceptionsEnd(vec!["n0"])]);
+
+    assert!(world.view("n0").things.contains_key(&Grant));
+    assert!(world.view("n0").says("AccessRemains", "True"));
+}

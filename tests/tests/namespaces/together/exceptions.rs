@@ -148,21 +148,29 @@ async fn c77_a_grant_that_its_class_has_dropped_goes_at_the_end_of_its_exception
     let world = Stage::open("c77-dropped").await?;
     let grant = |name| item(GRANT, name, json!({ "roleRef": role("view"), "subjects": groups(&["web"]) }));
     let orphaned = annotated(grant("orphaned"), "on-delete", "Orphan");
-    world.class("std", items(&[deny(), grant("timed"), grant("lasting"), orphaned])).await?;
+    world.class("std", items(&[deny(), grant("vendor"), grant("lasting"), grant("replaced"), orphaned])).await?;
     world.namespace("pay").of_class("std").create().await?;
     world.ready("pay", "std").await?;
-    let [timed, lasting, orphaned] = ["timed", "lasting", "orphaned"].map(|name| Object(&world, "pay", GRANT, name));
-    let until = |time| format!("RoleBinding/timed={time},RoleBinding/orphaned={time}");
+    let [vendor, lasting, replaced, orphaned] =
+        ["vendor", "lasting", "replaced", "orphaned"].map(|name| Object(&world, "pay", GRANT, name));
+    let until = |end: &str| ["vendor", "replaced", "orphaned"].map(|name| format!("RoleBinding/{name}{end}")).join(",");
 
-    // The group gets a stronger role for a while, and the class drops all three items meanwhile.
-    annotate(&world, json!({ EXCEPT: "RoleBinding/lasting", EXCEPT_UNTIL: until("2099-01-01T00:00:00Z") })).await?;
-    timed.has(LOCK, Value::Null).await?;
-    timed.delete().await?;
-    timed.create(json!({ "roleRef": role("admin"), "subjects": groups(&["web"]) })).await?;
+    // The team makes a role binding of its own under one name, and the class drops all four items.
+    annotate(&world, json!({ EXCEPT: "RoleBinding/lasting", EXCEPT_UNTIL: until("=2099-01-01T00:00:00Z") })).await?;
+    replaced.has(LOCK, Value::Null).await?;
+    replaced.delete().await?;
+    replaced.create(json!({ "roleRef": role("admin"), "subjects": groups(&["team"]) })).await?;
     follows(&world, "pay", &world.class("std", items(&[deny()])).await?).await?;
-    ensure!(!timed.get().await?.is_null(), "it was deleted before the end");
 
-    annotate(&world, json!({ EXCEPT: null, EXCEPT_UNTIL: until("2020-01-01T00:00:00Z") })).await?;
+    // A typo neither ends these exceptions, nor makes them last.
+    for typo in [":2099-01-01T00:00:00Z", " 2099-01-01T00:00:00Z", "=tomorrow"] {
+        annotate(&world, json!({ EXCEPT_UNTIL: until(typo) })).await?;
+        let entry = format!("RoleBinding/vendor{}", typo.replace("=tomorrow", "\""));
+        eventually(typo, async || says(&world.not_ready("pay", "RenderFailed").await?, &[&entry])).await?;
+    }
+    ensure!(!vendor.get().await?.is_null(), "it was deleted before the end");
+
+    annotate(&world, json!({ EXCEPT: null, EXCEPT_UNTIL: until("=2020-01-01T00:00:00Z") })).await?;
     eventually("the exceptions are over", async || {
         let status = world.ready("pay", "std").await?.status.context("no status")?;
         ensure!(status.exceptions.is_empty(), "{status:?}");
@@ -170,8 +178,9 @@ async fn c77_a_grant_that_its_class_has_dropped_goes_at_the_end_of_its_exception
     })
     .await?;
 
-    ensure!(timed.get().await?.is_null(), "the access has outlived its exception");
+    ensure!(vendor.get().await?.is_null(), "the access has outlived its exception");
     ensure!(!lasting.get().await?.is_null(), "an exception without an end has lost its object");
+    ensure!(!replaced.get().await?.is_null(), "the role binding of the team was deleted");
     ensure!(!orphaned.get().await?.is_null(), "an orphan was deleted");
     Ok(())
 }

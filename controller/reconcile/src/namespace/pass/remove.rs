@@ -280,10 +280,10 @@ fn why_not_ours<C>(pass: &Pass<'_, C>, record: &ObjectRecord, live: &LiveObject)
     let status = pass.progress.binding.as_ref().and_then(|binding| binding.status.as_ref());
     let owner_uid = status.map_or("", |status| &status.observed_namespace_uid);
     let ownership = live.ownership(record.state.uid(), &record.identity, &pass.situation.observed.name, owner_uid);
-    if ownership == Ownership::Foreign && pass.records.dropped_grants.contains(&record.identity) {
-        return None;
-    }
-    if ownership != Ownership::Ours {
+    let is_ended_grant = ownership == Ownership::Foreign
+        && pass.records.ended_grants.contains(&record.identity)
+        && record.state.uid().is_some();
+    if ownership != Ownership::Ours && !is_ended_grant {
         let why = "its nsclass.io labels and annotations no longer identify it as an object of this namespace's class";
         return Some(why.to_owned());
     }

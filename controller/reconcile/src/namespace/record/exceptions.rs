@@ -24,7 +24,7 @@ use crate::{
     inventory::{
         exceptions::{names_object, released},
         lifecycle::{Lifecycle, Removal, Retention},
-        object::ObjectRecord,
+        object::{ObjectRecord, State},
     },
     live::host,
     namespace::input::{intent::Intent, observed::Waiting, situation::Situation},
@@ -55,53 +55,67 @@ impl Records {
 
         if allows_writes {
             self.exceptions = self.current_exceptions(situation, intent);
-            self.record_dropped_grants(situation, intent);
+            self.record_ended_grants(situation, intent);
         }
     }
 
-    /// Records the grants whose exception has come to its end, and that the namespace should no longer have.
-    fn record_dropped_grants(&mut self, situation: &Situation, intent: &Intent) {
+    /// Records the grants whose exception has come to its end, and that no apply takes back. The usual rules then delete
+    /// them, or keep them for a failed item.
+    fn record_ended_grants(&mut self, situation: &Situation, intent: &Intent) {
         let home = &situation.observed.name;
-        let is_dropped = |grant: &ObjectIdentity| match intent.rendering() {
-            Some(class) => class.partial.is_none() && !class.has(grant) && !class.may_still_have(grant),
+        let is_not_applied = |grant: &ObjectIdentity| match intent.rendering() {
+            Some(class) => !class.has(grant),
             None => matches!(intent, Intent::LeaveNow(..)),
         };
 
-        let ended = self.exceptions.iter().filter(|exception| exception.state == Ending && exception.granted);
-        for grant in ended.filter_map(|exception| grant_named_by(&exception.object, home)) {
-            if !is_dropped(&grant.identity) || situation.exceptions.covers_object(&grant.identity) {
+        for exception in self.exceptions.iter().filter(|exception| exception.state == Ending && exception.ends_grant) {
+            let Some((grant, uid)) = grant_named_by(&exception.object, home).zip(exception.grant_uid.clone()) else {
+                continue;
+            };
+            if !is_not_applied(&grant.identity) || situation.exceptions.covers_object(&grant.identity) {
                 continue;
             }
             if self.object(&grant.identity).is_none() {
-                self.objects.push(ObjectRecord::new(&grant, home));
+                self.objects.push(ObjectRecord { state: State::Unverified { uid }, ..ObjectRecord::new(&grant, home) });
             }
-            self.dropped_grants.push(grant.identity);
+            self.ended_grants.push(grant.identity);
         }
     }
 
-    /// Whether an entry names a grant that the class has given, and whose item does not say `Orphan`.
-    fn names_given_grant(&self, entry: &str, situation: &Situation, intent: &Intent) -> bool {
-        let Some(ObjectRef { identity, .. }) = grant_named_by(entry, &situation.observed.name) else { return false };
+    /// The UID of the grant that an entry names, if the class has given it, and its item does not say `Orphan`.
+    fn grant_uid(&self, entry: &str, situation: &Situation, intent: &Intent) -> Option<String> {
+        let identity = grant_named_by(entry, &situation.observed.name)?.identity;
         let record = self.object(&identity);
         let mut items = intent.rendering().into_iter().flat_map(|class| &class.excepted_objects);
         let is_orphaned = match items.find(|item| item.identity == identity) {
             Some(item) => item.settings.on_delete == Some(OnDelete::Orphan),
             None => record.is_some_and(|record| record.lifecycle.retention == Retention::Fixed(OnDelete::Orphan)),
         };
+        if is_orphaned {
+            return None;
+        }
 
         // `self.exceptions` are still the stored ones.
-        let is_remembered =
-            self.exceptions.iter().any(|stored| stored.granted && names_object(&stored.object, &identity));
-        !is_orphaned && (is_remembered || record.is_some_and(|record| record.state.was_created()))
+        let stored = self.exceptions.iter().filter(|stored| names_object(&stored.object, &identity));
+        let mut uids = stored.filter_map(|stored| stored.grant_uid.as_deref());
+        record.and_then(|record| record.state.uid()).or_else(|| uids.next()).map(str::to_owned)
     }
 
     fn current_exceptions(&self, situation: &Situation, intent: &Intent) -> Vec<Exception> {
-        let Exceptions { entries, is_claimed, mistyped, .. } = &situation.exceptions;
+        let Exceptions { entries, is_claimed, mistyped, temporary, .. } = &situation.exceptions;
         let status = situation.observed.status();
         let account = status.is_some_and(BindingStatus::has_account_fields).then(|| Host::ServiceAccount.identity(""));
         let in_class = intent.rendering().map_or(&[][..], |rendering| &rendering.excepted);
 
-        let is_granted = |entry: &str| self.names_given_grant(entry, situation, intent);
+        let grant_uid = |entry: &str| self.grant_uid(entry, situation, intent);
+        // Without an end, the exception is meant to last, so a grant that the class has dropped stays. If the entry is
+        // gone or mistyped, its record tells.
+        let ends_grant = |entry: &str| {
+            let is_written = entries.contains_key(entry) && !mistyped.contains(entry);
+            let was_temporary = || self.exceptions.iter().any(|stored| stored.object == entry && stored.ends_grant);
+            let is_temporary = if is_written { temporary.contains(entry) } else { was_temporary() };
+            is_temporary && grant_uid(entry).is_some()
+        };
         let is_active = |entry: &str| {
             // If only a part of the class is known, an entry is also active if its object is recorded or was released.
             let was_ours = || {
@@ -110,8 +124,7 @@ impl Records {
                 released(status).any(|released| released == entry) || recorded.any(|object| names_object(entry, object))
             };
             let is_in_class = in_class.iter().any(|(kind, name)| names(entry, kind, name));
-            let delays_removal = entries[entry].is_some() && is_granted(entry);
-            !is_claimed && (is_in_class || delays_removal || (!knows_class(intent) && was_ours()))
+            !is_claimed && (is_in_class || ends_grant(entry) || (!knows_class(intent) && was_ours()))
         };
         let (active, unused): (Vec<&str>, Vec<&str>) =
             entries.keys().map(String::as_str).partition(|entry| is_active(entry));
@@ -122,7 +135,8 @@ impl Records {
             state: if *is_claimed { Ignored } else { NoMatch },
             left_out: None,
             mistyped: false,
-            granted: is_granted(entry),
+            grant_uid: grant_uid(entry),
+            ends_grant: false,
             until: entries[entry].map(Time),
         });
         let active = active.into_iter().map(|entry| Exception {
@@ -130,21 +144,18 @@ impl Records {
             state: Active,
             left_out: left_out(entry, situation, intent),
             mistyped: mistyped.contains(entry),
-            granted: is_granted(entry),
+            grant_uid: grant_uid(entry),
+            ends_grant: ends_grant(entry),
             until: entries[entry].map(Time),
         });
-        // Without an end, the exception was meant to last, so a grant that the class has dropped stays.
-        let had_an_end = |entry: &str| {
-            let mut stored = self.exceptions.iter().filter(|stored| stored.object == entry);
-            stored.any(|stored| stored.until.is_some() || (stored.state == Ending && stored.granted))
-        };
         let ended = ended.map(|entry| Exception {
             object: entry.to_owned(),
             state: Ending,
             left_out: None,
             until: None,
             mistyped: false,
-            granted: had_an_end(entry) && is_granted(entry),
+            grant_uid: grant_uid(entry),
+            ends_grant: ends_grant(entry),
         });
         active.chain(ended).chain(unused).collect()
     }
@@ -159,7 +170,7 @@ impl Records {
         };
 
         let is_open = |exception: &&Exception| {
-            if let Some(grant) = self.dropped_grants.iter().find(|grant| names_object(&exception.object, grant)) {
+            if let Some(grant) = self.ended_grants.iter().find(|grant| names_object(&exception.object, grant)) {
                 return self.object(grant).is_some();
             }
             let (Some(rendering), Ending) = (intent.rendering(), exception.state) else { return true };
