@@ -61,7 +61,8 @@ fn prepare(dir: &Path, args: &Args) -> Result<Inputs> {
     let next = images.operator(NEXT_TAG, dir)?;
     let writeback_image = images.writeback(Base::Local, WRITEBACK_TAG, dir)?.archive;
     let pause = images.pause(dir)?.archive;
-    let home = env::var_os("HOME").map(PathBuf::from);
+    // With a slash at its end: the linker packs constants side by side, and `/root` alone is short enough to appear by chance.
+    let home = env::var_os("HOME").map(|home| PathBuf::from(home).join(""));
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize()?;
     let paths = [Some(workspace), home].into_iter().flatten().chain([dir.to_owned()]);
     let paths_of_the_build = paths.map(|path| path.display().to_string()).filter(|path| path.len() > 1).collect();
