@@ -157,14 +157,14 @@ impl Story<'_> {
             !value.is_null()
                 && get(before, path) == *value
                 && get(after, path) != *value
-                && !self.was_dropped_in_vain(path)
+                && !self.goes_after_set_back(path)
                 && earlier.iter().all(|item| item.get(*path) != Some(value))
         };
         values.filter(is_overwritten).map(|(path, _)| path.as_str()).collect()
     }
 
     fn is_given_to_class(&self, made: &Made, path: &str) -> bool {
-        if self.was_dropped_in_vain(path) {
+        if self.goes_after_set_back(path) {
             return true;
         }
 
@@ -202,11 +202,11 @@ impl Story<'_> {
 
     /// C148: a field of the previous revision goes if no repair has followed. The plan was made before the binding was
     /// restored, so it has another previous revision.
-    fn was_dropped_in_vain(&self, path: &str) -> bool {
+    fn goes_after_set_back(&self, path: &str) -> bool {
         self.drift == Drift::Repair
             && self.is_set_back
             && self.versions[0].contains_key(path)
-            && !self.versions[1].contains_key(path)
+            && self.versions[1..].iter().any(|item| !item.contains_key(path))
     }
 
     /// Whether it is a key of a Secret or `ConfigMap` that no item had set when the team did.
