@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -37,10 +37,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -64,10 +64,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -87,10 +87,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -110,10 +110,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
@@ -123,10 +123,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/config.yaml
@@ -136,10 +136,10 @@ metadata:
   name: nsclass-config
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -197,10 +197,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -396,8 +396,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -661,8 +661,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -918,8 +918,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1289,8 +1289,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1463,8 +1463,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1700,8 +1700,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -2446,8 +2446,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2701,10 +2701,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2718,10 +2718,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2741,10 +2741,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2758,10 +2758,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2773,10 +2773,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2788,10 +2788,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2804,10 +2804,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2829,10 +2829,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2845,10 +2845,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2860,10 +2860,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2876,10 +2876,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2892,10 +2892,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2909,10 +2909,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2934,10 +2934,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2958,10 +2958,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2980,10 +2980,10 @@ metadata:
   name: nsclass-controller
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -3033,7 +3033,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.14.0
+        image: nsclass:0.15.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -3077,10 +3077,10 @@ metadata:
   name: nsclass-webhook
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -3130,7 +3130,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.14.0
+        image: nsclass:0.15.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -3181,10 +3181,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -3210,10 +3210,10 @@ metadata:
   name: nsclass-controller-default
   namespace: "nsclass-system"
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 ---
 # Source: nsclass/templates/cluster/policies.yaml
@@ -3224,8 +3224,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3268,8 +3268,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3305,8 +3305,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3432,8 +3432,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3486,8 +3486,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3663,8 +3663,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3706,8 +3706,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3798,8 +3798,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-protect-new
 spec:
   failurePolicy: Fail
@@ -3853,10 +3853,10 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -3892,8 +3892,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3908,8 +3908,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3924,8 +3924,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3940,8 +3940,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3956,8 +3956,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3972,8 +3972,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3988,8 +3988,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-lock
 spec:
   matchResources:
@@ -4059,8 +4059,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.14.0
-    helm.sh/chart: nsclass-0.14.0
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: nsclass-protect-new
 spec:
   policyName: nsclass-protect-new
@@ -4073,10 +4073,10 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.14.0
+    helm.sh/chart: nsclass-0.15.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: "nsclass"
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: nsclass-default-own-webhook
