@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use nsclass_shared::{
-    class::value_rules::POD_SECURITY_LEVELS,
+    class::value_rules::{POD_SECURITY_LEVELS, is_older_version},
     names::{POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL},
 };
 
@@ -44,11 +44,9 @@ impl<'a> LevelVersion<'a> {
         Self(labels.get(POD_SECURITY_VERSION_LABEL).map_or("latest", String::as_str))
     }
 
-    /// Whether it lacks checks that `old` has. Kubernetes takes an invalid version for `latest`.
+    /// Whether it lacks checks that `old` has.
     pub(crate) fn is_below(self, old: Self) -> bool {
-        let minor =
-            |version: Self| version.0.strip_prefix("v1.").and_then(|minor| minor.parse().ok()).unwrap_or(u32::MAX);
-        minor(self) < minor(old)
+        is_older_version(self.0, old.0)
     }
 }
 

@@ -158,8 +158,8 @@ pub struct BindingStatus {
     pub inventory: Vec<InventoryEntry>,
     /// Every field that the operator set on the namespace itself or on its service account `default`, or is about to
     /// set. Each entry has `kind`, `field`, `key` and `value`. It can also have `pending`, until the value is known to
-    /// be set; `found`, if the value was there before and therefore stays; and `onDelete`, `from`, `going` and `class`
-    /// as in the inventory.
+    /// be set; `found`, if the value was there before and therefore stays; `earlier`, the labels of Pod Security that
+    /// return when the level goes; and `onDelete`, `from`, `going` and `class` as in the inventory.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]
     #[schemars(schema_with = "fields_schema")]
     pub fields: Vec<FieldEntry>,

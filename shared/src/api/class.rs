@@ -113,7 +113,8 @@ pub struct ClassSpec {
     /// `manage` on its binding can change these keys. They are removed with the objects of the class.
     ///
     /// If another field manager already set one of the keys to another value, that key is not set, and the binding
-    /// names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys
+    /// names that manager. With `adoption: Adopt`, the class takes the key over. A weaker level or an older version of
+    /// Pod Security is always replaced. Keys under `nsclass.io`, guarded keys
     /// and labels that the operator's scope selects by are refused.
     #[serde(default, skip_serializing_if = "NamespaceMetadata::is_empty")]
     pub namespace_metadata: NamespaceMetadata,

@@ -1,5 +1,7 @@
 //! The record of a field that a class sets on an object that the operator does not own.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::OnDelete;
@@ -79,6 +81,10 @@ pub struct FieldEntry {
     /// The field had this value before the class came, so it is never removed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub found: bool,
+    /// For the level of Pod Security: the labels `enforce` and `enforce-version` that the namespace had before. They return
+    /// when the level goes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub earlier: BTreeMap<String, String>,
     /// As for an object of the inventory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on_delete: Option<OnDelete>,
@@ -96,7 +102,7 @@ pub struct FieldEntry {
 impl FieldEntry {
     /// The entry of a field that has this value.
     pub fn new(id: FieldId, value: String) -> Self {
-        let (from, class) = Default::default();
-        Self { id, value, pending: false, found: false, on_delete: None, from, going: false, class }
+        let (earlier, from, class) = Default::default();
+        Self { id, value, pending: false, found: false, earlier, on_delete: None, from, going: false, class }
     }
 }

@@ -4,9 +4,14 @@
 //! The record says which fields are ours, and not `managedFields`: tenants can become co-owners there, and a restore
 //! changes the owner.
 
+use std::collections::BTreeMap;
+
 use nsclass_shared::{
     api::{FieldEntry, FieldId, Host},
-    class::{rank::Rank, value_rules::POD_SECURITY_LEVELS},
+    class::{
+        rank::Rank,
+        value_rules::{is_older_version, is_weaker_level},
+    },
     identity::ObjectIdentity,
     names::POD_SECURITY_LABEL,
 };
@@ -16,6 +21,7 @@ use crate::live::host;
 
 /// A field of the namespace or of its `ServiceAccount` `default`.
 #[derive(Clone, Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 pub(crate) struct FieldRecord {
     pub(crate) id: FieldId,
     /// The object that has the field.
@@ -25,9 +31,13 @@ pub(crate) struct FieldRecord {
     pub(crate) is_pending: bool,
     /// The field had this value before the class came.
     pub(crate) was_found: bool,
+    /// See [`FieldEntry::earlier`].
+    pub(crate) earlier: BTreeMap<String, String>,
     pub(crate) lifecycle: Lifecycle,
     /// Whether this pass sets the value. Not stored.
     pub(crate) must_be_set: bool,
+    /// For the level of Pod Security: whether the label `enforce-version` goes when the level is set. Not stored.
+    pub(crate) removes_version: bool,
 }
 
 impl FieldRecord {
@@ -38,8 +48,10 @@ impl FieldRecord {
             value: entry.value.clone(),
             is_pending: entry.pending,
             was_found: entry.found,
+            earlier: entry.earlier.clone(),
             lifecycle: Lifecycle::read(entry.on_delete, &entry.from, entry.going, &entry.class),
             must_be_set: false,
+            removes_version: false,
         }
     }
 
@@ -47,7 +59,8 @@ impl FieldRecord {
         let (on_delete, from, going, class) = self.lifecycle.write();
         let id = self.id.clone();
         let value = self.value.clone();
-        FieldEntry { id, value, pending: self.is_pending, found: self.was_found, on_delete, from, going, class }
+        let earlier = self.earlier.clone();
+        FieldEntry { id, value, pending: self.is_pending, found: self.was_found, earlier, on_delete, from, going, class }
     }
 
     /// For messages.
@@ -65,13 +78,9 @@ impl FieldRecord {
     /// Whether Pod Security can allow more with the value of this record than with `live_value`. No version means
     /// `latest`.
     pub(crate) fn weakens(&self, live_value: Option<&str>) -> bool {
-        if self.rank() != Rank::Restriction {
-            return false;
+        if self.id.is_guardrail() {
+            return live_value.is_some_and(|live| is_weaker_level(&self.value, live));
         }
-        if self.id.key != POD_SECURITY_LABEL {
-            return self.value != "latest";
-        }
-        let strictness = |level: &str| POD_SECURITY_LEVELS.iter().position(|known| *known == level);
-        strictness(&self.value) < live_value.and_then(strictness)
+        self.rank() == Rank::Restriction && is_older_version(&self.value, live_value.unwrap_or("latest"))
     }
 }

@@ -6,6 +6,7 @@
 pub(crate) mod compare;
 pub(crate) mod exceptions;
 pub(crate) mod locks;
+pub(crate) mod pod_security;
 pub(crate) mod rules;
 mod update;
 

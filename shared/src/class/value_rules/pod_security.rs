@@ -12,6 +12,21 @@ pub const POD_SECURITY_LEVELS: [&str; 3] = ["privileged", "baseline", "restricte
 const LEVEL_LABELS: [&str; 3] = ["enforce", "audit", "warn"];
 const VERSION_LABELS: [&str; 3] = ["enforce-version", "audit-version", "warn-version"];
 
+/// Whether `level` admits pods that `other` refuses. False if one of them is no level.
+pub fn is_weaker_level(level: &str, other: &str) -> bool {
+    let strictness = |level: &str| POD_SECURITY_LEVELS.iter().position(|known| *known == level);
+    strictness(level).zip(strictness(other)).is_some_and(|(level, other)| level < other)
+}
+
+/// Whether `version` lacks checks that `other` has. Kubernetes takes an invalid version for `latest`.
+pub fn is_older_version(version: &str, other: &str) -> bool {
+    minor(version).unwrap_or(u32::MAX) < minor(other).unwrap_or(u32::MAX)
+}
+
+fn minor(version: &str) -> Option<u32> {
+    version.strip_prefix("v1.")?.parse().ok()
+}
+
 pub(super) fn check(labels: &Field<'_>, mistakes: &mut Mistakes) {
     for (key, label) in labels.entries() {
         let Some(name) = key.strip_prefix(POD_SECURITY_PREFIX) else { continue };
@@ -38,6 +53,5 @@ pub(crate) fn refusal(key: &str, value: &str) -> Option<String> {
 }
 
 fn is_version(text: &str) -> bool {
-    let minor = text.strip_prefix("v1.").and_then(|minor| minor.parse::<u32>().ok());
-    text == "latest" || minor.is_some_and(|minor| text == format!("v1.{minor}"))
+    text == "latest" || minor(text).is_some_and(|minor| text == format!("v1.{minor}"))
 }

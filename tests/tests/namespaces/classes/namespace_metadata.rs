@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use crate::helpers::classes::{Stage, config_map, ensure_maps, follows, says};
 
 const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
+const VERSION: &str = "pod-security.kubernetes.io/enforce-version";
 
 /// A class with a `ConfigMap` and this metadata for its namespaces.
 fn class(metadata: &Value, on_delete: &str) -> Value {
@@ -107,24 +108,58 @@ async fn c56_the_keys_go_with_an_edit_and_stay_with_objects_that_stay() -> Resul
 }
 
 #[tokio::test]
-async fn c56_a_key_of_another_manager_is_a_conflict_until_the_class_adopts_it() -> Result<()> {
+async fn c56_a_stricter_level_of_another_manager_is_a_conflict_until_the_class_adopts_it() -> Result<()> {
     let world = Stage::open("c56-conflict").await?;
-    let mut spec = class(&enforces("restricted"), "Delete");
+    let mut spec = class(&enforces("baseline"), "Delete");
     world.class("std", spec.clone()).await?;
     world.namespace("pay").create().await?;
     let name = world.name("pay");
-    let theirs = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name, "labels": { ENFORCE: "privileged" } } });
+    let theirs = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name, "labels": { ENFORCE: "restricted" } } });
     world.namespaces().patch(&name, &PatchParams::apply("tenant-tool"), &Patch::Apply(theirs)).await?;
     world.join("pay", "std").await?;
     let message = world.not_ready("pay", "ApplyConflict").await?;
     says(&message, &["namespace metadata", "\"tenant-tool\" owns .metadata.labels", ENFORCE, "adoption: Adopt"])?;
     ensure_maps(&world, "pay", &["a"]).await?;
-    ensure_level(&world, "pay", Some("privileged")).await?;
+    ensure_level(&world, "pay", Some("restricted")).await?;
 
     spec["adoption"] = json!("Adopt");
     let adopting = world.class("std", spec).await?;
     follows(&world, "pay", &adopting).await?;
-    ensure_level(&world, "pay", Some("restricted")).await
+    ensure_level(&world, "pay", Some("baseline")).await
+}
+
+#[tokio::test]
+async fn c56_the_level_of_a_class_replaces_weaker_labels_until_the_class_drops_it() -> Result<()> {
+    struct Case {
+        name: &'static str,
+        own: Value,
+        of_class: Value,
+    }
+    let pinned = json!({ ENFORCE: "restricted", VERSION: "v1.33" });
+    let unpinned = json!({ ENFORCE: "restricted" });
+    let cases = [
+        Case { name: "weaker", own: json!({ ENFORCE: "baseline" }), of_class: unpinned.clone() },
+        Case { name: "older", own: json!({ ENFORCE: "privileged", VERSION: "v1.9" }), of_class: pinned.clone() },
+        Case { name: "only-older", own: json!({ ENFORCE: "restricted", VERSION: "v1.9" }), of_class: pinned },
+        Case { name: "unpinned", own: json!({ ENFORCE: "restricted", VERSION: "v1.9" }), of_class: unpinned },
+    ];
+
+    let world = Stage::open("c56-weaker").await?;
+    for Case { name, own, of_class } in cases {
+        world.namespace(name).create().await?;
+        let labels = Patch::Merge(json!({ "metadata": { "labels": own } }));
+        world.namespaces().patch(&world.name(name), &PatchParams::default(), &labels).await?;
+
+        world.class(name, class(&json!({ "labels": of_class }), "Delete")).await?;
+        world.join(name, name).await?;
+        world.ready(name, name).await?;
+        ensure!(json!(metadata_of(&world, name).await?.0) == of_class, "{name}");
+
+        let dropped = world.class(name, without_metadata()).await?;
+        follows(&world, name, &dropped).await?;
+        ensure!(json!(metadata_of(&world, name).await?.0) == own, "{name}");
+    }
+    Ok(())
 }
 
 #[tokio::test]

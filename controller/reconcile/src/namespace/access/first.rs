@@ -2,7 +2,7 @@
 
 use nsclass_shared::{
     api::{FieldId, Host},
-    class::rank::Rank,
+    class::{rank::Rank, value_rules::is_weaker_level},
     identity::ObjectIdentity,
     names::{EXCEPT_ANNOTATION, POD_SECURITY_LABEL},
     reason::Reason,
@@ -73,10 +73,14 @@ fn absent_guardrails(class: &Rendering, records: &Records, failures: &[Failure])
         .collect()
 }
 
-/// Whether the class has a Pod Security level, and the namespace has none at all.
+/// Whether the class has a Pod Security level, and the namespace has none or a weaker one.
 fn lacks_pod_security(situation: &Situation, class: &Rendering, records: &Records) -> bool {
     let label = FieldId::new(Host::Namespace, "labels", POD_SECURITY_LABEL);
-    let is_wanted = class.namespace_metadata.labels.contains_key(POD_SECURITY_LABEL) || class.lacks_key(Some(&label));
+    let wanted = class.namespace_metadata.labels.get(POD_SECURITY_LABEL);
+    let is_lacking = match &situation.keys.pod_security {
+        Some(level) => wanted.is_some_and(|wanted| is_weaker_level(level, wanted)),
+        None => wanted.is_some() || class.lacks_key(Some(&label)),
+    };
     let is_written = records.fields.iter().any(|field| field.id == label && !field.must_be_set && !field.is_pending);
-    is_wanted && !situation.keys.has_pod_security && !is_written
+    is_lacking && !is_written
 }

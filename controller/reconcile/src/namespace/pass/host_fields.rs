@@ -18,7 +18,7 @@ use crate::{
     live::{altered::admission_changed, host},
     namespace::{
         pass::cluster::Cluster,
-        record::{compare::Hosts, locks, rules::Obstacles},
+        record::{compare::Hosts, locks, pod_security, rules::Obstacles},
     },
     object::Refusal,
     request::{Outcome, Purpose, Step},
@@ -120,14 +120,26 @@ fn patch(fields: &[FieldRecord], kept: &KeptValues, host: Host, live: &Value) ->
     let staying = fields.iter().filter(|field| field.id.kind == host && !field.lifecycle.fate().leaves());
     for field in staying.clone().filter(|field| field.must_be_set && !kept.contains_key(&field.id)) {
         host::set(&mut patch, live, &field.id, Some(&field.value));
+        if field.removes_version {
+            host::set(&mut patch, live, &pod_security::version_label(), None);
+        }
     }
+
+    let returning = pod_security::returning_labels(fields);
     for field in leaving(fields, host).filter(|field| field.lifecycle.fate() != Fate::Release) {
         // A value that another client has set since is not ours to remove.
         if host::value(live, &field.id).as_ref() == Some(&field.value) {
-            host::set(&mut patch, live, &field.id, None);
+            host::set(&mut patch, live, &field.id, returning.get(&field.id).copied());
         }
     }
+
     if host == Host::Namespace {
+        for (id, value) in &returning {
+            if host::value(live, id).is_none() && staying.clone().all(|field| field.id != *id) {
+                host::set(&mut patch, live, id, Some(value));
+            }
+        }
+
         // Annotations on the namespace list the keys that the class has locked.
         let entry = |field: &FieldRecord| {
             let value = kept.get(&field.id).cloned().unwrap_or_else(|| Some(field.value.clone()))?;

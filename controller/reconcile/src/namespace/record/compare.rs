@@ -11,7 +11,7 @@ use nsclass_shared::{
     reason::Reason,
 };
 
-use super::locks;
+use super::{locks, pod_security};
 use crate::{
     inventory::field::FieldRecord,
     live::{host, object::LiveObject},
@@ -54,7 +54,7 @@ pub(crate) fn must_read(host: Host, observed: &Observed, intent: &Intent) -> boo
     };
 
     let is_right = |(field, entry): (&WantedField, &&FieldEntry)| {
-        field.entry == FieldEntry { found: false, ..FieldEntry::clone(entry) }
+        field.entry == FieldEntry { found: false, earlier: BTreeMap::new(), ..FieldEntry::clone(entry) }
             && entry.id.field == "labels"
             && applied.labels.get(&entry.id.key) == Some(&entry.value)
     };
@@ -91,11 +91,15 @@ pub(super) fn with_hosts(
                     mark_stale(record, live);
                 }
 
+                let may_begin_level = host == Host::Namespace && pod_security::is_unset(records, &live.whole);
                 for field in &wanted {
                     let problem = compare(records, field, live, &observed.name);
                     if let Some(problem) = problem {
                         hosts.problems.push((host, problem));
                     }
+                }
+                if may_begin_level {
+                    pod_security::note_earlier_labels(records, &live.whole);
                 }
                 hosts.live.insert(host, live.clone());
             }
@@ -140,13 +144,18 @@ fn compare(
     let position = records.iter().position(|record| record.id == *id);
     let before = position.map(|index| records.swap_remove(index));
     let live_value = host::value(&live.whole, id);
+    let may_replace = |value: &str| wanted.adopts || pod_security::tightens(&record, value, records);
+    let is_taken = live_value.as_deref().is_some_and(|value| !may_replace(value));
+    if let Some(before) = &before {
+        record.earlier.clone_from(&before.earlier);
+    }
 
     let mut problem = None;
     match before {
         _ if live_value.as_ref() == Some(&record.value) => {
             record.was_found = !wanted.adopts && before.is_none_or(|before| before.was_found);
         }
-        None if live_value.is_some() && !wanted.adopts => return Some(conflict(live, id)),
+        None if is_taken => return Some(conflict(live, id)),
         // The class is as it was, so another client changed the field.
         Some(before) if !before.is_pending && before.value == record.value => match (id.kind, wanted.drift) {
             // Only trusted users can do that, and two controllers could undo each other's changes forever.

@@ -31,6 +31,11 @@ fn annotation(key: &str) -> FieldId {
     FieldId::new(Host::Namespace, "annotations", key)
 }
 
+/// Whether the namespace `live` lists this key as locked.
+pub(super) fn is_locked(live: &Value, key: &str) -> bool {
+    host::value(live, &annotation(LOCKED_KEYS_ANNOTATION)).is_some_and(|all| all.split(',').any(|locked| locked == key))
+}
+
 /// The hash of these keys with their values.
 pub(crate) fn hash<'a>(entries: impl IntoIterator<Item = &'a FieldEntry>) -> String {
     short_hash(&json!(metadata(entries)))
@@ -53,11 +58,9 @@ pub(crate) fn set(patch: &mut Value, live: &Value, entries: &[FieldEntry]) {
 /// After a restore, the binding and the namespace can be from different times. Our own value would then look like that
 /// of a trusted user, and would be neither changed nor removed.
 pub(crate) fn recover_values(live: &Value, records: &mut [FieldRecord]) {
-    let locked = host::value(live, &annotation(LOCKED_KEYS_ANNOTATION)).unwrap_or_default();
-    let is_locked = |id: &FieldId| id.kind == Host::Namespace && locked.split(',').any(|key| key == id.key);
     let live_entries: Vec<FieldEntry> = records
         .iter()
-        .filter(|record| is_locked(&record.id))
+        .filter(|record| record.id.kind == Host::Namespace && is_locked(live, &record.id.key))
         .filter_map(|record| Some(FieldEntry::new(record.id.clone(), host::value(live, &record.id)?)))
         .collect();
     if host::value(live, &annotation(NAMESPACE_METADATA_ANNOTATION)) != Some(hash(&live_entries)) {

@@ -32,8 +32,8 @@ pub(crate) struct Keys {
     pub(crate) bad_values: Vec<BadValue>,
     /// The keys that look mistyped (class.md C123).
     pub(crate) slips: Vec<Slip>,
-    /// Whether the namespace has the label that enforces a Pod Security level.
-    pub(crate) has_pod_security: bool,
+    /// The level of Pod Security that the namespace enforces.
+    pub(crate) pod_security: Option<String>,
     /// The home of a claimed namespace.
     pub(crate) home: Option<String>,
     pub(crate) home_state: HomeState,
@@ -67,7 +67,7 @@ impl Keys {
             unchanged,
             bad_values: bad_values.into_iter().map(with_cause).collect(),
             slips: slips(managed),
-            has_pod_security: target.labels.contains_key(POD_SECURITY_LABEL),
+            pod_security: target.labels.get(POD_SECURITY_LABEL).cloned(),
             home: home.cloned(),
             home_state: target.home,
             of_former_home: grants_with_lagging_keys(managed, &lagging, &today),
