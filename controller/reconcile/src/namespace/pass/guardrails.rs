@@ -4,7 +4,7 @@
 //! Three things wait for the guardrails: the removal of old guardrails, the first grants, and the label
 //! `nsclass.io/protected`, which admits pods.
 
-use nsclass_shared::{api::Adoption, class::rank::Rank, reason::Reason};
+use nsclass_shared::{api::Adoption, class::rank::Rank, identity::GroupKind, reason::Reason};
 
 use super::{
     Pass, Stop, apply,
@@ -29,7 +29,7 @@ pub(super) struct Guardrails {
 /// (class.md C36).
 pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     let Some(rendering) = pass.intent().rendering() else { return };
-    let was_refused = pass.progress.report.failures.iter().any(is_guardrail_failure);
+    let refused: Vec<GroupKind> = pass.progress.report.failures.iter().filter_map(failed_guardrail).collect();
     // The guardrails that cannot be applied, although the API server serves their kinds.
     let blocked: Vec<&Waiting> = rendering
         .waiting
@@ -39,14 +39,16 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     let lacks_metadata = rendering.lacks_key(None);
     let lacks_kind = rendering.unknown_items().any(|item| counts_as_missing_guardrail(item, pass.has_label));
 
+    let are_lacking = !refused.is_empty() || !blocked.is_empty() || lacks_metadata || lacks_kind;
+
     // Old guardrails are not kept for a blocked item whose object is up to date. Otherwise a tenant could keep a
     // removed policy by removing a label that another policy reads (class.md C50, rule 3).
-    let guardrail_failed = was_refused || blocked.iter().any(|item| !is_up_to_date(pass, item));
-    let are_lacking = was_refused || !blocked.is_empty() || lacks_metadata || lacks_kind;
+    let outdated = blocked.iter().filter(|item| !is_up_to_date(pass, item)).map(|item| item.kind.clone());
+    let failed_guardrails: Vec<GroupKind> = refused.into_iter().chain(outdated).collect();
 
     pass.guardrails.are_lacking |= are_lacking;
-    if guardrail_failed {
-        pass.set_obstacles(Obstacles { guardrail_failed, ..pass.obstacles.clone() });
+    if !failed_guardrails.is_empty() {
+        pass.set_obstacles(Obstacles { failed_guardrails, ..pass.obstacles.clone() });
         // `set_obstacles` has decided again which objects are removed, so update which removals count as begun.
         pass.records.set_removal_begun(true);
     }
@@ -56,9 +58,11 @@ fn is_guardrail(item: &Waiting) -> bool {
     Rank::of(&item.kind.group, &item.kind.kind) == Rank::Restriction
 }
 
-fn is_guardrail_failure(failure: &Failure) -> bool {
-    let Some(object) = &failure.object else { return false };
-    failure.reason != Reason::Unrecorded && Rank::of(&object.group, &object.kind) == Rank::Restriction
+/// The kind of the guardrail that this failure is about, if it is about one.
+fn failed_guardrail(failure: &Failure) -> Option<GroupKind> {
+    let object = failure.object.as_ref()?;
+    let is_guardrail = Rank::of(&object.group, &object.kind) == Rank::Restriction;
+    (is_guardrail && failure.reason != Reason::Unrecorded).then(|| object.group_kind())
 }
 
 /// Whether an item whose kind the API server does not serve counts as a missing guardrail.

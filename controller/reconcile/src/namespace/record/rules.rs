@@ -77,8 +77,8 @@ const RULES: &[Rule] = &[
 pub(crate) struct Obstacles {
     /// It is not the turn of the namespace yet.
     pub(crate) must_wait: bool,
-    /// A guardrail of the class could not be applied.
-    pub(crate) guardrail_failed: bool,
+    /// The kinds of the guardrails of the class that could not be applied.
+    pub(crate) failed_guardrails: Vec<GroupKind>,
     /// The objects whose successors, with another name or in another namespace, could not be created.
     pub(crate) not_replaced: Vec<ObjectIdentity>,
     /// A grant that the pass deletes is still in effect.
@@ -196,8 +196,11 @@ fn is_undone(case: &Case<'_>) -> bool {
     case.record.lifecycle().is_undone
 }
 
+/// A network policy also gives access, so only another network policy holds it back.
 fn replacement_is_missing(case: &Case<'_>) -> bool {
-    case.obstacles.guardrail_failed && case.record.rank() == Rank::Restriction
+    let is_policy = Rank::is_network_policy(&case.record.object().group_kind());
+    let may_replace_it = |failed: &GroupKind| !is_policy || Rank::is_network_policy(failed);
+    case.record.rank() == Rank::Restriction && case.obstacles.failed_guardrails.iter().any(may_replace_it)
 }
 
 /// Grants and the objects of removed elements do not wait for that.
