@@ -111,6 +111,9 @@ pub struct BindingStatus {
     /// Set while the objects wait to be removed, because the namespace lost its class label or the class was deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub objects_go: Option<ObjectsGone>,
+    /// Set if the `namespaceSelector` of a class gave the namespace the class label that it has, or had last.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub selected: bool,
     /// UID of the namespace that the inventory belongs to. A namespace that is deleted and created again has a new UID
     /// and gets a new inventory.
     #[serde(default, rename = "observedNamespaceUID", skip_serializing_if = "String::is_empty")]

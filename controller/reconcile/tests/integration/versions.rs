@@ -44,6 +44,7 @@ fn written(binding: Value) -> Value {
             terminating: false,
             held: false,
             protected: false,
+            labelled_by: None,
             metadata: None,
         }),
         scope: Verdict::InScope,

@@ -195,8 +195,9 @@ impl ObjectRecord {
         if access == Withdraw && !matches!(self.lifecycle.retention, Retention::Fixed(_)) {
             self.lifecycle.retention = Retention::Fixed(OnDelete::Delete);
         } else if (access == Hurry || !self.is_withdrawn) && situation.spared.contains(&self.identity) {
-            if self.rank() == Rank::Grant && !situation.observed.loses_its_class() {
-                // Only the annotation of its item spares such a grant.
+            let is_revocable_grant = self.rank() == Rank::Grant && !situation.observed.may_orphan_grants();
+            if is_revocable_grant || situation.items.deselected_copies.contains(&self.identity) {
+                // Only the annotation of its item spares such an object.
                 self.lifecycle.retention = Retention::Fixed(OnDelete::Orphan);
             } else {
                 self.lifecycle.retention.record(OnDelete::Orphan, situation.observed.bound_class());
@@ -216,7 +217,7 @@ impl ObjectRecord {
     }
 
     fn is_orphaned(&self, situation: &Situation, intent: &Intent) -> bool {
-        situation.spared.contains(&self.identity) || Recorded::Object(self).on_delete(intent) == OnDelete::Orphan
+        situation.spared.contains(&self.identity) || Recorded::Object(self).on_delete(situation, intent) == OnDelete::Orphan
     }
 }
 

@@ -74,6 +74,15 @@ pub struct Departure {
     pub gone: ObjectsGone,
     /// Whether to delete or keep them.
     pub on_delete: OnDelete,
+    /// Whether a selector has let the namespace go. `Orphan` then keeps no grants and copies (class.md C51).
+    pub is_deselected: bool,
+}
+
+impl Departure {
+    /// Whether the grants and copies of the class stay too.
+    pub(crate) fn keeps_access(&self) -> bool {
+        self.on_delete == OnDelete::Orphan && !self.is_deselected
+    }
 }
 
 impl Intent {
@@ -96,6 +105,11 @@ impl Intent {
     /// Whether the namespace has a class or asks for one, so that it is not left without any.
     pub(crate) fn has_class(&self) -> bool {
         matches!(self, Self::Converge(_) | Self::Hold(..))
+    }
+
+    /// Whether a selector has left the namespace without a class.
+    pub(crate) fn is_deselected(&self) -> bool {
+        matches!(self, Self::LeaveNow(_, departure) | Self::LeaveLater(_, departure) if departure.is_deselected)
     }
 
     /// The `onDelete` for what leaves the namespace and has none of its own.
@@ -264,7 +278,7 @@ pub(crate) fn departure(observed: &Observed, status: Option<&BindingStatus>) -> 
     let delay = facts.map_or(OptOutDelay::default(), |facts| facts.opt_out_delay);
     let gone = pending.unwrap_or_else(|| ObjectsGone::after(observed.now, delay));
     let on_delete = on_leaving(class, status);
-    Some(Departure { gone: ObjectsGone { class_deleted, ..gone }, on_delete })
+    Some(Departure { gone: ObjectsGone { class_deleted, ..gone }, on_delete, is_deselected: observed.is_deselected() })
 }
 
 /// Objects stay if the binding says `Orphan`, or their class does now (class.md C51).

@@ -114,19 +114,33 @@ pub struct NamespaceFacts {
     pub held: bool,
     /// Whether it has the label `nsclass.io/protected`.
     pub protected: bool,
+    /// Who has set its class label. `None` if it has none, not even an empty one.
+    pub labelled_by: Option<LabelledBy>,
     /// What the operator applied to its labels and annotations, if a class sets some.
     pub metadata: Option<AppliedMetadata>,
+}
+
+/// Who has set the class label of a namespace (class.md C66).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LabelledBy {
+    /// The controller, for the `namespaceSelector` of a class.
+    Selector,
+    /// Anybody else.
+    User,
 }
 
 impl NamespaceFacts {
     /// Reads them from the metadata of the namespace.
     pub fn of(namespace: &WatchedNamespace) -> Self {
         let applied = namespace.annotations().get(names::NAMESPACE_METADATA_ANNOTATION);
+        let selected = namespace.annotations().get(names::SELECTED_ANNOTATION);
+        let author = |label| if Some(label) == selected { LabelledBy::Selector } else { LabelledBy::User };
         Self {
             uid: namespace.uid().unwrap_or_default(),
             terminating: namespace.metadata.deletion_timestamp.is_some(),
             held: namespace.finalizers().iter().any(|finalizer| finalizer == names::FINALIZER),
             protected: namespace.labels().contains_key(names::PROTECTED_LABEL),
+            labelled_by: namespace.labels().get(names::CLASS_LABEL).map(author),
             metadata: applied.map(|hash| AppliedMetadata { hash: hash.clone(), labels: namespace.labels().clone() }),
         }
     }

@@ -111,6 +111,18 @@ impl Observed {
         }
     }
 
+    /// Whether a selector has left the namespace without a class, and that class still exists.
+    pub(crate) fn is_deselected(&self) -> bool {
+        let lacks_label = matches!(&self.namespace, NamespaceState::Present(facts) if facts.labelled_by.is_none());
+        let class_exists = !matches!(self.bound, None | Some(ClassState::Absent | ClassState::Deleting(_)));
+        lacks_label && class_exists && self.status().is_some_and(|status| status.selected)
+    }
+
+    /// Whether `Orphan` of a class can keep a grant here (class.md C51).
+    pub(crate) fn may_orphan_grants(&self) -> bool {
+        self.loses_its_class() && !self.is_deselected()
+    }
+
     /// Whether the namespace is on its way from one class to another.
     pub(crate) fn is_switching(&self) -> bool {
         let classes = self.bound_class().zip(self.requested.as_ref());

@@ -3,7 +3,7 @@
 //! Ordinary changes are not slowed down, such as removing one of several items from a class, or deleting a namespace.
 //!
 //! A removal is large if the namespace loses more than half of what it has, its last guardrail of a kind, or its level
-//! of Pod Security.
+//! of Pod Security. It is also large if a selector has let the namespace go, because a typo there can lock everybody out.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ impl Records {
 
         // A removal records a class when it has to wait. It keeps waiting, even if new objects make it look small now.
         let already_waits = deleted().any(|lifecycle| lifecycle.removal.class().is_some());
-        already_waits || self.loses_most() || self.loses_last_guardrail(intent)
+        already_waits || intent.is_deselected() || self.loses_most() || self.loses_last_guardrail(intent)
     }
 
     /// The class at whose pace the removal already waits, else the class in the binding, else the requested class.

@@ -230,7 +230,7 @@ fn is_orphaned_volume_claim(case: &Case<'_>) -> bool {
 
 /// See [`Recorded::on_delete`].
 fn is_orphaned(case: &Case<'_>) -> bool {
-    case.record.on_delete(case.intent) == OnDelete::Orphan
+    case.record.on_delete(case.situation, case.intent) == OnDelete::Orphan
 }
 
 fn namespace_is_deleted(case: &Case<'_>) -> bool {
@@ -257,21 +257,25 @@ pub(crate) enum Recorded<'a> {
 }
 
 impl<'a> Recorded<'a> {
-    /// Whether it is deleted or stays when it leaves its class. What is recorded overrides the class. In two cases only
-    /// its item has a say: an object that was there before its class stays, and a grant goes while the namespace has a
-    /// class, which then says who has access.
+    /// Whether it is deleted or stays when it leaves its class. What is recorded overrides the class. In three cases only
+    /// its item has a say: an object that was there before its class stays, a grant goes while the namespace has a
+    /// class, which then says who has access, and grants and copies go when a selector lets the namespace go.
     ///
     /// `access/table.rs` and `update.rs` record it: `Delete` for a withdrawn grant, unless its item has an annotation;
     /// else `Orphan` for what is [spared](crate::namespace::input::situation::Situation::spared); else the annotation of the item, or what the
     /// class said when the object left it.
-    pub(crate) fn on_delete(self, intent: &Intent) -> OnDelete {
+    pub(crate) fn on_delete(self, situation: &Situation, intent: &Intent) -> OnDelete {
         let retention = &self.lifecycle().retention;
         let was_found = matches!(self, Self::Object(object) if object.was_found);
         let is_of_item = matches!(retention, Retention::Fixed(_));
+        let loses_access = match self.rank() {
+            Rank::Grant => intent.has_class() || intent.is_deselected(),
+            _ => situation.items.deselected_copies.contains(self.object()),
+        };
         match retention.rule() {
             _ if self.is_default_account() => OnDelete::Orphan,
             _ if was_found && !is_of_item => OnDelete::Orphan,
-            _ if self.rank() == Rank::Grant && intent.has_class() && !is_of_item => OnDelete::Delete,
+            _ if loses_access && !is_of_item => OnDelete::Delete,
             Some(recorded) => recorded,
             None if self.is_volume_claim() => OnDelete::Orphan,
             None => intent.on_delete(),

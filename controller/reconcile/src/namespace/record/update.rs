@@ -51,7 +51,7 @@ impl Records {
         }
 
         records.decide(situation, intent, obstacles);
-        records.remember_class_of_stale(observed, intent);
+        records.remember_class_of_stale(situation, intent);
         records.note_values(situation, intent);
         records.note_lost_elements(situation, intent);
 
@@ -72,7 +72,7 @@ impl Records {
         }
         self.set_removal_begun(false);
         self.decide(situation, intent, obstacles);
-        self.remember_class_of_stale(&situation.observed, intent);
+        self.remember_class_of_stale(situation, intent);
     }
 
     /// The values with which the next pass compares the keys.
@@ -80,7 +80,7 @@ impl Records {
         let Some(access) = situation.access(intent) else { return };
         // If the namespace returns to its class, only the old values show which of the grants that it kept are
         // withdrawn.
-        let keeps_all = matches!(intent, Intent::LeaveLater(_, departure) if departure.on_delete == OnDelete::Orphan);
+        let keeps_all = matches!(intent, Intent::LeaveLater(_, departure) if departure.keeps_access());
         let keeps_withdrawn_access =
             |record: &ObjectRecord| record.leaves_as_it_is(situation, intent) && access.no_longer_gives(record);
         if keeps_all || self.objects.iter().any(keeps_withdrawn_access) {
@@ -221,13 +221,13 @@ impl Records {
 
     /// Records the `onDelete` and the pace of what is stale. In the next pass, the binding no longer names the class
     /// that it is from.
-    fn remember_class_of_stale(&mut self, observed: &Observed, intent: &Intent) {
+    fn remember_class_of_stale(&mut self, situation: &Situation, intent: &Intent) {
         let Intent::Converge(goal) = intent else { return };
         if goal.rendering.partial.is_some() {
             return;
         }
 
-        let bound_class = observed.bound_class().unwrap_or(&goal.class);
+        let bound_class = situation.observed.bound_class().unwrap_or(&goal.class);
         // What an edit takes out of a class with `Orphan` is deleted, so that class is not asked again.
         let asked_again =
             (bound_class != goal.class || goal.facts.on_delete == OnDelete::Delete).then_some(bound_class);
@@ -250,11 +250,11 @@ impl Records {
         for object in
             self.objects.iter_mut().filter(|record| is_decided(&record.lifecycle) && !record.lifecycle.is_exception)
         {
-            let rule = Recorded::Object(object).on_delete(intent);
+            let rule = Recorded::Object(object).on_delete(situation, intent);
             remember(&mut object.lifecycle, rule);
         }
         for field in self.fields.iter_mut().filter(|field| is_decided(&field.lifecycle)) {
-            let rule = Recorded::Field(field).on_delete(intent);
+            let rule = Recorded::Field(field).on_delete(situation, intent);
             remember(&mut field.lifecycle, rule);
         }
     }

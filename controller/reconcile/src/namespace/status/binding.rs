@@ -21,7 +21,7 @@ use crate::{
         access::{condition, condition::Remaining},
         input::{
             intent::{Convergence, Departure, Intent, departure},
-            observed::{NamespaceState, Observed},
+            observed::{LabelledBy, NamespaceState, Observed},
             situation::Situation,
         },
         record::Records,
@@ -54,6 +54,7 @@ pub(crate) fn applying(
     }
     status.switching = goal.namespace.protected && observed.is_switching();
     records.write(intent, status);
+    note_selection(status, intent);
 
     // A new binding has no conditions yet, which means Unknown and saves the API server a third of the work. If another
     // client keeps deleting an object, the condition that says so stays.
@@ -109,6 +110,7 @@ pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClas
     }
 
     note_intent(status, observed, end.progress);
+    note_selection(status, intent);
     note_ready(status, &binding.spec.class_name, observed, end);
     note_scope(observed, status);
     note_access(status, observed, end);
@@ -153,6 +155,13 @@ fn note_access(status: &mut BindingStatus, observed: &Observed, End { progress, 
         set(status, ACCESS_REMAINS, Some(true), first.reason, condition::message(remaining_access), observed.now);
     } else if observed.allows_writes(intent) || matches!(intent, Intent::Terminate(_) | Intent::Renew(_)) {
         status.conditions.retain(|condition| condition.type_ != ACCESS_REMAINS);
+    }
+}
+
+/// The controller removes its annotation together with the label, so afterwards only the binding knows who had set that.
+fn note_selection(status: &mut BindingStatus, intent: &Intent) {
+    if let Some(author) = intent.namespace().and_then(|namespace| namespace.labelled_by) {
+        status.selected = author == LabelledBy::Selector;
     }
 }
 
@@ -236,6 +245,7 @@ pub(crate) fn only_confirms(stored: &NamespaceClassBinding, settled: &NamespaceC
     stored.spec == settled.spec
         && before.requested_class == after.requested_class
         && before.on_delete == after.on_delete
+        && before.selected == after.selected
         && before.objects_go == after.objects_go
         && before.observed_namespace_uid == after.observed_namespace_uid
         && before.values == after.values
@@ -349,7 +359,7 @@ fn why_not_ready(Progress { intent, turn, successor, .. }: &Progress, class: &st
         }
         Intent::Rebuild(_, why) => Some((Reason::InventoryCorrupted, why.clone())),
         Intent::Terminate(_) => Some((Reason::NamespaceTerminating, "the namespace is being deleted".into())),
-        Intent::LeaveLater(_, Departure { gone, on_delete }) => {
+        Intent::LeaveLater(_, Departure { gone, on_delete, is_deselected }) => {
             let why = if gone.class_deleted {
                 format!("NamespaceClass {class} was deleted at {}", gone.since.0)
             } else {
@@ -367,6 +377,10 @@ fn why_not_ready(Progress { intent, turn, successor, .. }: &Progress, class: &st
                     )
                 }
                 (None, OnDelete::Delete) => format!("{objects} will be deleted at {at:.0}"),
+                (None, OnDelete::Orphan) if *is_deselected => format!(
+                    "no selector matches it, so the grants and copies of NamespaceClass {class} will be deleted at {at:.0}, \
+                     and its other objects kept; to keep all, set that label to an empty value"
+                ),
                 (None, OnDelete::Orphan) => format!("{objects} will be kept and no longer managed at {at:.0}"),
             };
             Some((Reason::OptingOut, format!("{why}; {what}")))

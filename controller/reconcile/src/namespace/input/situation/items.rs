@@ -17,6 +17,8 @@ pub(crate) struct Items {
     pub(crate) left_their_list: BTreeSet<ObjectIdentity>,
     /// Recorded copies for which the namespace now selects another source, and that cannot get its data (class.md C64).
     pub(crate) of_other_source: BTreeSet<ObjectIdentity>,
+    /// The recorded copies of a namespace that a selector has let go, unless they are sources too (class.md C51).
+    pub(crate) deselected_copies: BTreeSet<ObjectIdentity>,
     /// The objects of items with `adoption: Adopt` that some class copies.
     pub(crate) sources: BTreeSet<ObjectIdentity>,
 }

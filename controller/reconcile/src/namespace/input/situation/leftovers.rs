@@ -26,6 +26,7 @@ pub(crate) struct Leftovers {
     pub(crate) spared_fields: BTreeSet<FieldId>,
     pub(crate) left_their_list: BTreeSet<ObjectIdentity>,
     pub(crate) of_other_source: BTreeSet<ObjectIdentity>,
+    pub(crate) deselected_copies: BTreeSet<ObjectIdentity>,
 }
 
 impl Leftovers {
@@ -38,6 +39,7 @@ impl Leftovers {
 
         let mut spared = BTreeSet::new();
         let mut of_other_source = BTreeSet::new();
+        let mut deselected_copies = BTreeSet::new();
         for entry in &status.inventory {
             if desired.iter().any(|object| entry.is(&object.identity)) {
                 continue;
@@ -47,6 +49,9 @@ impl Leftovers {
             let is_source = is_source(catalog, &identity);
             if !is_source && check.has_other_source(&identity) {
                 of_other_source.insert(identity.clone());
+            }
+            if !is_source && check.is_deselected_copy(&identity) {
+                deselected_copies.insert(identity.clone());
             }
             if is_orphaned || is_source {
                 spared.insert(identity);
@@ -63,7 +68,7 @@ impl Leftovers {
                 spared_fields.insert(field.id);
             }
         }
-        Self { spared, spared_fields, left_their_list: check.left_their_list, of_other_source }
+        Self { spared, spared_fields, left_their_list: check.left_their_list, of_other_source, deselected_copies }
     }
 }
 
@@ -89,7 +94,10 @@ impl OrphanCheck<'_> {
             .recorded(class_name)
             .unwrap_or_else(|| Variables::live(target.name, target.uid, target.labels, &no_annotations, class_name));
         let item = class.as_ref().and_then(|class| class.item_for(object, &variables, &settings.guarded));
-        let classes_have_a_say = Rank::of(&object.group, &object.kind) != Rank::Grant || observed.loses_its_class();
+        let classes_have_a_say = match Rank::of(&object.group, &object.kind) {
+            Rank::Grant => observed.may_orphan_grants(),
+            _ => !self.is_deselected_copy(object),
+        };
         let Some(item) = item else { return classes_have_a_say && self.recorded_class_orphans(record) };
 
         if !item.list().is_none() && !observed.is_switching() {
@@ -105,6 +113,15 @@ impl OrphanCheck<'_> {
             None => !is_requested && self.class_orphans(class_name),
         };
         classes_have_a_say && (class_of_item_orphans || self.recorded_class_orphans(record))
+    }
+
+    /// Whether it is a copy in a namespace that a selector has let go. The revision that the namespace has says so,
+    /// because the same edit can drop the item.
+    fn is_deselected_copy(&self, object: &ObjectIdentity) -> bool {
+        let Managed { settings, target, observed, class, .. } = self.managed;
+        let (Some(class), true) = (class, observed.is_deselected()) else { return false };
+        let item = target.recorded(class.name()).and_then(|recorded| class.item_for(object, &recorded, &settings.guarded));
+        item.is_some_and(|item| item.source().is_some())
     }
 
     /// Whether it is a copy, and the keys or the class label of the namespace now select another source for it. Within one

@@ -92,6 +92,7 @@ impl Wanted<'_> {
                 failed: managed.map(|managed| items::failed(managed, &keys.bad_values)).unwrap_or_default(),
                 left_their_list: leftovers.left_their_list,
                 of_other_source: leftovers.of_other_source,
+                deselected_copies: leftovers.deselected_copies,
                 sources: managed.map(items::sources).unwrap_or_default(),
             },
             elsewhere: managed.map(Elsewhere::of).unwrap_or_default(),
