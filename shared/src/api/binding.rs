@@ -168,7 +168,7 @@ pub struct BindingStatus {
     pub fields: Vec<FieldEntry>,
     /// The objects that the annotations `nsclass.io/except` and `nsclass.io/except-until` of the namespace name. Each entry
     /// has `object`, `state` and, if it ends by itself, `until`. A grant of the class has `grantUid`, and `endsGrant` if it
-    /// goes at the end unless the class still has it.
+    /// goes at the end unless the class still has it. `dropped` says that no class has it any more.
     /// `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace.
     /// `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]

@@ -30,13 +30,20 @@ pub struct Exception {
     /// That grant goes with the exception, unless the class still has it. The entry has an end, even if that is mistyped.
     #[serde(default, rename = "endsGrant", skip_serializing_if = "std::ops::Not::not")]
     pub ends_grant: bool,
+    /// The class no longer has that grant, or the namespace has left its class without keeping the grants.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub dropped: bool,
 }
 
 impl Exception {
     /// What it does, and until when, for people.
     pub fn meaning(&self) -> String {
         let remedy = if self.mistyped { "; its entry looks mistyped, so correct or remove that" } else { "" };
-        let deletion = if self.ends_grant { "; at its end, it is deleted unless the class has it" } else { "" };
+        let deletion = match (self.ends_grant, self.dropped) {
+            (true, true) => "; at its end, it is deleted",
+            (true, false) => "; at its end, it is deleted unless the class has it",
+            (false, _) => "",
+        };
         format!("{}{}{deletion}{remedy}", self.state.meaning(), self.end())
     }
 

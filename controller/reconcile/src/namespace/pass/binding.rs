@@ -9,7 +9,7 @@ use crate::{
         access::remaining,
         input::{intent::Intent, observed::NamespaceState},
         pass::cluster::Cluster,
-        status::{binding as status, binding::End},
+        status::{binding as status, binding::End, report::Requeue},
     },
     request::{Outcome, Step},
 };
@@ -42,7 +42,8 @@ pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<()
     let is_gone_or_leaving = matches!(progress.intent, Intent::Collect | Intent::LeaveNow(..));
     let has_namespace_failure = progress.report.failures.iter().any(|failure| failure.object.is_none());
     if is_gone_or_leaving && pass.records.is_empty() && !has_namespace_failure {
-        return delete(pass).await;
+        let must_stay = matches!(progress.intent, Intent::LeaveNow(..)) && pass.records.awaits_end_of_grant();
+        return if must_stay { keep_for_exceptions(pass).await } else { delete(pass).await };
     }
 
     let remaining_access = &remaining::decide(&pass.result());
@@ -64,6 +65,19 @@ pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<()
     };
     store(pass, step).await?;
     pass.progress.note_result_stored();
+    Ok(())
+}
+
+/// Keeps the binding of a namespace that has left its class, because only the binding knows which grants go at the end of
+/// their exceptions (class.md C77).
+async fn keep_for_exceptions(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
+    let Some(stored) = pass.progress.binding.as_deref() else { return Ok(()) };
+    let remainder = status::without_class(&pass.situation.observed, stored, pass.intent(), &pass.records);
+    if remainder != *stored {
+        store(pass, Step::WriteBinding(remainder.into())).await?;
+        // The label can still name a deleted class, and the next pass reports that.
+        pass.progress.report.requeue = Requeue::Now;
+    }
     Ok(())
 }
 

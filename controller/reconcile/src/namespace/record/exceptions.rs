@@ -3,7 +3,7 @@
 //!
 //! After its entry in the annotation is removed or over, the record is `Ending` until the object is ours again.
 //! If the class has dropped a grant during an exception with an end, the grant returns to the inventory, and is removed
-//! like any other.
+//! like any other. The binding of a namespace without a class stays for that.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use nsclass_shared::{
@@ -63,23 +63,36 @@ impl Records {
     /// them, or keep them for a failed item.
     fn record_ended_grants(&mut self, situation: &Situation, intent: &Intent) {
         let home = &situation.observed.name;
-        let is_not_applied = |grant: &ObjectIdentity| match intent.rendering() {
-            Some(class) => !class.has(grant),
-            None => matches!(intent, Intent::LeaveNow(..)),
-        };
-
         for exception in self.exceptions.iter().filter(|exception| exception.state == Ending && exception.ends_grant) {
             let Some((grant, uid)) = grant_named_by(&exception.object, home).zip(exception.grant_uid.clone()) else {
                 continue;
             };
-            if !is_not_applied(&grant.identity) || situation.exceptions.covers_object(&grant.identity) {
+            let is_not_applied = match intent.rendering() {
+                Some(class) => !class.has(&grant.identity),
+                None => exception.dropped || matches!(intent, Intent::LeaveNow(..)),
+            };
+            if !is_not_applied || situation.exceptions.covers_object(&grant.identity) {
                 continue;
             }
+
             if self.object(&grant.identity).is_none() {
                 self.objects.push(ObjectRecord { state: State::Unverified { uid }, ..ObjectRecord::new(&grant, home) });
             }
+            // Without a class to apply, the usual rules would keep it, or leave it to `Orphan`.
+            if intent.rendering().is_none()
+                && was_dropped(&exception.object, situation)
+                && let Some(record) = self.objects.iter_mut().find(|record| record.identity == grant.identity)
+            {
+                record.is_withdrawn = true;
+                record.lifecycle.retention = Retention::Fixed(OnDelete::Delete);
+            }
             self.ended_grants.push(grant.identity);
         }
+    }
+
+    /// Whether a grant will go at the end of its exception, although no class has it.
+    pub(crate) fn awaits_end_of_grant(&self) -> bool {
+        self.exceptions.iter().any(|exception| exception.state == Active && exception.dropped)
     }
 
     /// The UID of the grant that an entry names, if the class has given it, and its item does not say `Orphan`.
@@ -116,6 +129,7 @@ impl Records {
             let is_temporary = if is_written { temporary.contains(entry) } else { was_temporary() };
             is_temporary && grant_uid(entry).is_some()
         };
+        let dropped = |entry: &str| ends_grant(entry) && is_dropped(entry, situation, intent);
         let is_active = |entry: &str| {
             // If only a part of the class is known, an entry is also active if its object is recorded or was released.
             let was_ours = || {
@@ -137,6 +151,7 @@ impl Records {
             mistyped: false,
             grant_uid: grant_uid(entry),
             ends_grant: false,
+            dropped: false,
             until: entries[entry].map(Time),
         });
         let active = active.into_iter().map(|entry| Exception {
@@ -146,6 +161,7 @@ impl Records {
             mistyped: mistyped.contains(entry),
             grant_uid: grant_uid(entry),
             ends_grant: ends_grant(entry),
+            dropped: dropped(entry),
             until: entries[entry].map(Time),
         });
         let ended = ended.map(|entry| Exception {
@@ -156,6 +172,7 @@ impl Records {
             mistyped: false,
             grant_uid: grant_uid(entry),
             ends_grant: ends_grant(entry),
+            dropped: dropped(entry),
         });
         active.chain(ended).chain(unused).collect()
     }
@@ -195,6 +212,26 @@ impl Records {
     pub(crate) fn ends_exception(&self, intent: &Intent) -> bool {
         intent.rendering().is_some() && self.exceptions.iter().any(|exception| exception.state == Ending)
     }
+}
+
+/// Whether the namespace no longer gets the grant of this exception from a class.
+fn is_dropped(entry: &str, situation: &Situation, intent: &Intent) -> bool {
+    let Some(grant) = grant_named_by(entry, &situation.observed.name) else { return false };
+    match intent {
+        Intent::Converge(goal) if goal.rendering.partial.is_none() => {
+            let class = &goal.rendering;
+            let is_excepted = class.excepted.iter().any(|(kind, name)| names(entry, kind, name));
+            !is_excepted && !class.has(&grant.identity) && !class.may_still_have(&grant.identity)
+        }
+        Intent::LeaveNow(_, departure) if !departure.keeps_access() => true,
+        _ => was_dropped(entry, situation),
+    }
+}
+
+/// The same, as the binding has recorded it.
+fn was_dropped(entry: &str, situation: &Situation) -> bool {
+    let mut stored = situation.observed.status().into_iter().flat_map(|status| &status.exceptions);
+    stored.any(|exception| exception.object == entry && exception.dropped)
 }
 
 /// In a canary: the last revision that has edited the item of this exception, and that it has therefore not tried

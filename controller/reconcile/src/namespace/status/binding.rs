@@ -77,6 +77,32 @@ pub(crate) fn with_records(
     binding
 }
 
+/// The binding of a namespace that has left its class, with nothing but the exceptions whose grants are yet to go.
+pub(crate) fn without_class(
+    observed: &Observed,
+    stored: &NamespaceClassBinding,
+    intent: &Intent,
+    records: &Records,
+) -> NamespaceClassBinding {
+    let mut binding = with_records(stored, intent, records);
+    binding.spec.class_name.clear();
+
+    let BindingStatus { observed_namespace_uid, mut exceptions, mut conditions, .. } =
+        binding.status.take().unwrap_or_default();
+    exceptions.retain(|exception| exception.dropped);
+    conditions.retain(|condition| [READY, IN_SCOPE].contains(&condition.type_.as_str()));
+    let message = format!(
+        "the namespace has no class; these grants are deleted when their exceptions end: {}",
+        first_few(&exceptions, ", ")
+    );
+
+    let mut status = BindingStatus { observed_namespace_uid, exceptions, conditions, ..BindingStatus::default() };
+    set(&mut status, READY, Some(true), Reason::BindingRecorded.as_str(), message, observed.now);
+    note_scope(observed, &mut status);
+    binding.status = Some(status);
+    binding
+}
+
 /// The result of a pass.
 #[derive(Clone, Copy)]
 pub(crate) struct End<'a> {
