@@ -7,7 +7,7 @@ mod hint;
 mod remark;
 mod vocabulary;
 
-pub use by_kind::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_KEY, UNDO_IN_THE_OBJECT};
+pub use by_kind::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_FIELD, UNDO_IN_THE_OBJECT};
 pub use hint::Hint;
 pub use remark::Remark;
 pub use vocabulary::vocabulary;

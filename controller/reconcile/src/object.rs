@@ -7,7 +7,7 @@ use nsclass_shared::{
     class::{ItemSettings, rank::Rank},
     identity::{Gvk, ObjectIdentity},
     names,
-    reason::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_KEY, Reason, UNDO_IN_THE_OBJECT},
+    reason::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_FIELD, Reason, UNDO_IN_THE_OBJECT},
 };
 use serde_json::Value;
 
@@ -108,7 +108,7 @@ impl Failure {
             return UNDO_IN_THE_OBJECT;
         }
         if self.reason == Reason::ApplyConflict && self.message.contains(FILLED_FIRST) {
-            return REMOVE_THE_KEY;
+            return REMOVE_THE_FIELD;
         }
         match &self.object {
             // The item of a host can have no setting of its own.

@@ -282,7 +282,7 @@ pub struct Cause<'a> {
     /// The setting of the object, if the step writes its manifest.
     pub drift: Option<Drift>,
     /// Whether the write must not overwrite what others have set first: in an adoption, anything (class.md C33), and in an
-    /// edit, the keys of a Secret or `ConfigMap` (C34).
+    /// edit, the fields that it begins to set (C34).
     pub spares_others: bool,
     /// The manifest that the object had before the edit, if the object may have drifted from that (class.md C148).
     pub previous: Option<&'a Value>,

@@ -131,7 +131,8 @@ impl<'a> Write<'a> {
     pub fn with_other_managers(mut self, version: Option<String>, may_have_written: bool, may_share: bool) -> Self {
         self.version = version;
         let others_matter = if self.force {
-            may_share || (may_have_written && (self.cause.previous.is_some() || self.cause.spares_others))
+            let may_have_set_first = self.cause.spares_others && (may_have_written || sets_replicas(self.manifest));
+            may_share || may_have_set_first || (may_have_written && self.cause.previous.is_some())
         } else {
             may_have_written || sets_replicas(self.manifest)
         };
@@ -215,7 +216,7 @@ impl<'a> Write<'a> {
         }
     }
 
-    /// Refuses an edit that would overwrite a key which a team has filled first. An adoption begins again if the object has
+    /// Refuses an edit that would overwrite a value which a team has set first. An adoption begins again if the object has
     /// changed since it was compared.
     fn ensure_others_are_spared(&self, live: &Value) -> Result<(), Outcome> {
         if !self.is_edit() {
@@ -223,10 +224,15 @@ impl<'a> Write<'a> {
             return if has_changed { Err(Outcome::PreconditionFailed) } else { Ok(()) };
         }
 
-        let Some(keys) = data::filled_first(live, self.manifest, self.previous_of(live), &our_fields(live)) else {
-            return Ok(());
+        let previous = self.previous_of(live);
+        let set_first = if data::has_keys(self.object) {
+            let keys = data::filled_first(live, self.manifest, previous, &our_fields(live));
+            keys.map(|keys| fields::paths(&keys, MAX_KEYS))
+        } else {
+            transfer::set_first_by_others(live, &pull_secrets::without_list(self.object, self.manifest), previous)
         };
-        let message = format!("{} {}", FILLED_FIRST, fields::paths(&keys, MAX_KEYS));
+        let Some(set_first) = set_first else { return Ok(()) };
+        let message = format!("{FILLED_FIRST} {set_first}");
         Err(Outcome::Refused(Refusal { reason: Reason::ApplyConflict, message }))
     }
 

@@ -29,16 +29,17 @@ const REFUSED_REPAIRS: KindFamily = KindFamily("a repair that the API server ref
 /// The remedy for a change whose repair the API server refuses.
 pub const UNDO_IN_THE_OBJECT: &str = "undo that change in this one object; until then it gets no repair and no edit";
 
-/// The words by which a failure says that an edit would overwrite a team's key (class.md C34).
-pub const FILLED_FIRST: &str = "the class begins to set a key that has another value already:";
-const KEYS_FILLED_FIRST: KindFamily = KindFamily("a key that a team has filled first", |_| false);
-/// The remedy for a key that a team has filled before the class.
-pub const REMOVE_THE_KEY: &str =
-    "remove that key from the object or from the item, or set adoption: Adopt on the class, which overwrites its value";
+/// The words by which a failure says that an edit would overwrite a team's value (class.md C34).
+pub const FILLED_FIRST: &str = "the class begins to set a field that has another value already:";
+const FIELDS_FILLED_FIRST: KindFamily = KindFamily("a field that a team has set first", |_| false);
+/// The remedy for a field that a team has set before the class.
+pub const REMOVE_THE_FIELD: &str =
+    "in the object, remove that field or give it the value of the item. You can also remove it from the item, or set \
+     adoption: Adopt on the class, which overwrites its value";
 
 /// The first row that fits counts.
 const REMEDIES: [(Reason, KindFamily, &str); 24] = [
-    (Reason::ApplyConflict, KEYS_FILLED_FIRST, REMOVE_THE_KEY),
+    (Reason::ApplyConflict, FIELDS_FILLED_FIRST, REMOVE_THE_FIELD),
     (Reason::Drifted, REFUSED_REPAIRS, UNDO_IN_THE_OBJECT),
     (Reason::ImmutableField, VOLUME_CLAIMS, GROWN),
     (Reason::InvalidManifest, VOLUME_CLAIMS, GROWN),

@@ -11,6 +11,17 @@ pub(crate) fn has_pull_secrets(object: &ObjectIdentity) -> bool {
     object.group.is_empty() && object.kind == "ServiceAccount"
 }
 
+/// The manifest without that list, in which an edit overwrites nothing.
+pub(super) fn without_list(object: &ObjectIdentity, manifest: &Value) -> Value {
+    let mut rest = manifest.clone();
+    if let Some(fields) = rest.as_object_mut()
+        && has_pull_secrets(object)
+    {
+        fields.remove(LIST);
+    }
+    rest
+}
+
 /// The manifest to send, with the entries of others. An annotation says which entries are the class's, because
 /// `managedFields` cannot. `our_fields` is our entry in the `managedFields` of `live`.
 pub(super) fn with_pull_secrets(manifest: &Value, live: &Value, our_fields: &Value) -> Value {

@@ -10,6 +10,7 @@
 mod displaced;
 mod dropped;
 mod entries;
+mod first;
 mod losses;
 mod parts;
 mod previous;
@@ -224,6 +225,11 @@ impl Transfer {
 /// The manager and the path of each value of others that differs in `result`.
 pub(super) fn overwritten(live: &Value, result: &Value) -> BTreeSet<(String, String)> {
     losses::find(live, result).into_iter().map(|field| (field.manager.clone(), field.readable())).collect()
+}
+
+/// Names the values of others that an edit would overwrite in fields which it begins to set, with their managers.
+pub(super) fn set_first_by_others(live: &Value, manifest: &Value, previous: Option<&Value>) -> Option<String> {
+    holders(&first::set_by_others(live, manifest, previous))
 }
 
 /// Whether others have added content to the object.
