@@ -64,6 +64,9 @@ pub(crate) const WAIT_TIMEOUT_ANNOTATION: &str = "nsclass.io/wait-timeout";
 pub const ITEM_CLASS_ANNOTATION: &str = "nsclass.io/item-class";
 /// A mark of an object that is in another namespace than the one that it belongs to (class.md C26).
 pub const ELSEWHERE_ANNOTATION: &str = "nsclass.io/elsewhere";
+/// On a Secret or `ConfigMap` that was released for the data of others: the object itself, as in [`OBJECT_ANNOTATION`]. An
+/// item of its name takes it back (class.md C48).
+pub const LEFT_BEHIND_ANNOTATION: &str = "nsclass.io/left-behind";
 /// On an object of others: the name of another namespace whose class may adopt it.
 pub const ADOPT_FOR_ANNOTATION: &str = "nsclass.io/adopt-for";
 

@@ -3,7 +3,7 @@
 pub mod adoption;
 pub mod altered;
 pub mod content;
-pub(crate) mod data;
+pub mod data;
 pub(crate) mod drift;
 pub mod fields;
 pub mod host;

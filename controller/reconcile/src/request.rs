@@ -122,6 +122,8 @@ pub enum Step {
         object: ObjectRef,
         /// The UID of the object.
         uid: String,
+        /// The merge patch. It can also [remove keys](crate::live::data::removes_keys).
+        patch: Arc<Value>,
     },
 }
 
@@ -242,6 +244,12 @@ impl Outcome {
             Self::Refused(refusal) => refusal,
             other => Refusal { reason: Reason::ApplyFailed, message: format!("unexpected answer: {}", other.word()) },
         }
+    }
+
+    /// Whether the API server refuses the content of a write, so that a retry does not help.
+    pub fn refuses_content(&self) -> bool {
+        let reasons = [Reason::InvalidManifest, Reason::ImmutableField, Reason::AdmissionDenied];
+        matches!(self, Self::Refused(refusal) if reasons.contains(&refusal.reason))
     }
 
     /// One word, for logs and metrics.

@@ -39,7 +39,7 @@ const MAX_VALUE_BYTES: usize = 1 << 10;
 /// The maximum number of names in a list, for messages.
 const MAX_NAMES: usize = 10;
 /// The labels and annotations that show who owns an object, how it was applied, and whether it must stay.
-const RELEVANT_KEYS: [&str; 12] = [
+const RELEVANT_KEYS: [&str; 13] = [
     names::ADOPT_FOR_ANNOTATION,
     names::DRIFT_ANNOTATION,
     names::ELSEWHERE_ANNOTATION,
@@ -49,6 +49,7 @@ const RELEVANT_KEYS: [&str; 12] = [
     names::OBJECT_NAMESPACE_LABEL,
     names::OBJECT_ANNOTATION,
     names::OWNER_UID_ANNOTATION,
+    names::LEFT_BEHIND_ANNOTATION,
     names::RENDERED_ANNOTATION,
     names::EXACT_ANNOTATION,
     names::SOURCE_VERSION_ANNOTATION,

@@ -16,7 +16,7 @@ use kube::{
     api::{ApiResource, Patch, PatchParams},
 };
 use nsclass_reconcile::{
-    live::{marks, object::LiveObject},
+    live::{data::removes_keys, object::LiveObject},
     object::ObjectRef,
     request::{Cause, Outcome, Step, api_error::Action},
 };
@@ -96,7 +96,10 @@ async fn send(context: &Context, name: &str, step: &Step, cause: Cause<'_>) -> O
             merge(context, log, object, without_access, Action::Delete).await
         }
         Step::Delete { object, uid } => delete(context, log, object, uid).await,
-        Step::Disown { object, uid } => merge(context, log, object, marks::removal(uid), Action::Delete).await,
+        Step::Disown { object, patch, .. } => {
+            let action = if removes_keys(patch) { Action::Update } else { Action::Delete };
+            merge(context, log, object, Value::clone(patch), action).await
+        }
     }
 }
 

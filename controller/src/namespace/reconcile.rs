@@ -394,10 +394,10 @@ fn report_changes(context: &Context, name: &str, pass: &Progress, report: &Repor
         let note = format!("the time of the exception {entry} is over, so the class manages its object again");
         context.events.warn_of_namespace(name, "ExceptionEnded", &note);
     }
-    for object in &report.kept_with_data {
+    for (object, why) in &report.kept_with_data {
         let note = format!(
-            "{} is released and not deleted, because it holds data of others. Delete it when nobody needs that data. \
-             If its item returns, adoption: IfEqual takes it back",
+            "{} is released and not deleted, because {why}. Delete it when nobody needs its data. \
+             If its item returns, the class takes it back",
             object.readable()
         );
         context.events.warn_of_namespace(name, DATA_LEFT_BEHIND, &note);

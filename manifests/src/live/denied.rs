@@ -111,6 +111,7 @@ pub(super) const LIST: &[Denied] = {
         Entry { kinds: ANY, map: ANNOTATIONS, key: "nsclass.io/item-class" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "nsclass.io/elsewhere" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "nsclass.io/pull-secrets" },
+        Entry { kinds: ANY, map: ANNOTATIONS, key: "nsclass.io/left-behind" },
         // The options of an item, which stay on its object when the class releases it.
         Entry { kinds: ANY, map: ANNOTATIONS, key: "nsclass.io/template" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "nsclass.io/on-delete" },

@@ -1,15 +1,14 @@
 //! The keys of a Secret or `ConfigMap`, and which of them are a team's (class.md C34, C48).
 //!
-//! These kinds have no defaults, so a key that we do not hold was set by somebody. In other kinds, `managedFields` cannot
-//! tell a team's value from a default.
+//! These kinds have no defaults, so a key that we do not hold was set by somebody.
 
 use nsclass_shared::{
     identity::ObjectIdentity,
-    names::{ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, ON_DELETE_ANNOTATION, SOURCE_VERSION_ANNOTATION},
+    names::{ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, FIELD_MANAGER, ON_DELETE_ANNOTATION, LEFT_BEHIND_ANNOTATION, SOURCE_VERSION_ANNOTATION},
 };
 use serde_json::{Value, json};
 
-use super::object::LiveObject;
+use super::{marks, object::LiveObject};
 
 /// Whether it is a Secret or a `ConfigMap`.
 pub(crate) fn has_keys(object: &ObjectIdentity) -> bool {
@@ -64,6 +63,46 @@ pub(crate) fn holds_data_of_others(object: &ObjectIdentity, live: &LiveObject) -
     entries(&live.whole).any(|(map, key, _)| !holds(&ours, map, key)) || live.can_change_unseen()
 }
 
+/// The merge patch that releases an object with data of others as it is, so that its item can take it back.
+pub(crate) fn release_whole(object: &ObjectIdentity, live: &LiveObject) -> Value {
+    let mut patch = marks::removal(&live.uid);
+    patch["metadata"]["annotations"][LEFT_BEHIND_ANNOTATION] = json!(object.to_string());
+    patch
+}
+
+/// The same patch, which also removes the keys that only we hold. `None` if there are none.
+pub(crate) fn release_without_our_keys(object: &ObjectIdentity, live: &LiveObject) -> Option<Value> {
+    // An entry that was too large to analyse can hold any key.
+    let is_known = |manager: &String| manager == FIELD_MANAGER || live.others.iter().any(|held| held.manager == *manager);
+    if !live.managers.iter().all(is_known) {
+        return None;
+    }
+
+    let ours = live.own.read();
+    let others: Vec<Value> = live.others.iter().map(|held| held.fields.read()).collect();
+    let mut patch = release_whole(object, live);
+    for (map, key, _) in entries(&live.whole) {
+        let is_theirs = others.iter().any(|theirs| holds(theirs, map, key) || holds(theirs, "stringData", key));
+        if holds(&ours, map, key) && !is_theirs {
+            patch[map][key] = Value::Null;
+        }
+    }
+
+    // A team can take a key between the read and this patch.
+    patch["metadata"]["resourceVersion"] = live.whole["metadata"]["resourceVersion"].clone();
+    removes_keys(&patch).then_some(patch)
+}
+
+/// Whether a patch that releases an object also removes keys.
+pub fn removes_keys(patch: &Value) -> bool {
+    entries(patch).next().is_some()
+}
+
+/// Whether we have released this very object for the data of others.
+pub(crate) fn was_released(object: &ObjectIdentity, live: &LiveObject) -> bool {
+    has_keys(object) && live.annotations.get(LEFT_BEHIND_ANNOTATION) == Some(&object.to_string())
+}
+
 #[cfg(test)]
 mod tests {
     use super::{super::object::Held, *};
@@ -82,6 +121,21 @@ mod tests {
         assert_eq!(filled_first(&live, &manifest, Some(&previous), &only("token")), Some(only("token")));
         assert_eq!(filled_first(&live, &manifest, None, &only("token")), Some(only("host")));
         assert_eq!(filled_first(&live, &manifest, Some(&manifest), &Value::Null), None);
+    }
+
+    #[test]
+    fn c48_a_released_secret_loses_the_keys_that_only_we_hold() {
+        let held = |fields: Value| Held { manager: "team".into(), fields: fields.into() };
+        let live = LiveObject {
+            own: json!({ "f:data": { "f:ours": {}, "f:shared": {}, "f:text": {} } }).into(),
+            others: vec![held(json!({ "f:data": { "f:shared": {} } })), held(json!({ "f:stringData": { "f:text": {} } }))],
+            whole: json!({ "data": { "ours": "", "shared": "", "text": "", "unrecorded": "" } }),
+            ..LiveObject::default()
+        };
+        assert_eq!(release_without_our_keys(&secret(), &live).unwrap()["data"], json!({ "ours": null }));
+
+        let with_unknown_entry = LiveObject { managers: vec!["large".into()], ..live };
+        assert_eq!(release_without_our_keys(&secret(), &with_unknown_entry), None);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use nsclass_shared::{
     names::{
         ADOPT_FOR_ANNOTATION, DRIFT_ANNOTATION, ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, ITEM_CLASS_ANNOTATION,
         MANAGED_LABEL, OBJECT_ANNOTATION, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION,
-        PULL_SECRETS_ANNOTATION, RENDERED_ANNOTATION, SOURCE_VERSION_ANNOTATION,
+        PULL_SECRETS_ANNOTATION, LEFT_BEHIND_ANNOTATION, RENDERED_ANNOTATION, SOURCE_VERSION_ANNOTATION,
     },
 };
 use serde_json::{Map, Value, json};
@@ -63,7 +63,7 @@ pub(crate) fn add_item_class(manifest: &mut Arc<Value>, rank: Rank, class: &str)
 }
 
 /// A merge patch that removes our labels and annotations from the object with this UID.
-pub fn removal(uid: &str) -> Value {
+pub(crate) fn removal(uid: &str) -> Value {
     let nulls = |keys: &[&str]| keys.iter().map(|key| ((*key).to_owned(), Value::Null)).collect::<Map<_, _>>();
     json!({ "metadata": {
         "uid": uid,
@@ -78,6 +78,7 @@ pub fn removal(uid: &str) -> Value {
             RENDERED_ANNOTATION,
             SOURCE_VERSION_ANNOTATION,
             PULL_SECRETS_ANNOTATION,
+            LEFT_BEHIND_ANNOTATION,
         ]),
     }})
 }

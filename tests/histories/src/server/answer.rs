@@ -128,7 +128,7 @@ impl Server {
                 server.delete(&object.identity);
                 Outcome::DeleteAccepted
             }),
-            Step::Disown { object, uid } => self.change(&object.identity, uid, |server| {
+            Step::Disown { object, uid, .. } => self.change(&object.identity, uid, |server| {
                 let metadata = &mut server.objects.get_mut(&object.identity).unwrap().json["metadata"];
                 for field in ["labels", "annotations"] {
                     metadata[field].as_object_mut().unwrap().retain(|key, _| !key.starts_with(DOMAIN));

@@ -6,7 +6,7 @@ use kube::{
     Api, ResourceExt,
     api::{DeleteParams, ListParams, Patch, PatchParams, PostParams},
 };
-use nsclass_shared::names::MANAGED_LABEL;
+use nsclass_shared::names::{MANAGED_LABEL, LEFT_BEHIND_ANNOTATION};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
@@ -116,7 +116,7 @@ async fn c34_an_edit_does_not_overwrite_a_key_that_a_team_has_filled_first() -> 
     says(&report["groups"][0]["problems"].to_string(), &["ConfigMap app", ".data.token", "ApplyConflict"])?;
 
     world.class("std", items(&with_token)).await?;
-    says(&world.not_ready("pay", "ApplyConflict").await?, &[".data.token", "remove that key", "adoption: Adopt"])?;
+    says(&world.not_ready("pay", "ApplyConflict").await?, &[".data.token", "remove that field", "adoption: Adopt"])?;
     ensure!(maps(&world, "pay").get("app").await? == filled, "it was changed");
 
     edit(&world, items(&[config_map("app", &json!({ "host": "a" }))])).await?;
@@ -124,6 +124,31 @@ async fn c34_an_edit_does_not_overwrite_a_key_that_a_team_has_filled_first() -> 
 
     edit(&world, class("Adopt", &with_token)).await?;
     ensure!(data(&world, "app").await? == with_token[0]["data"], "with Adopt");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c34_the_remedy_for_a_field_that_a_team_has_set_first_lets_the_edit_arrive() -> Result<()> {
+    let world = Stage::open("c34-field").await?;
+    world.namespace("pay").of_class("std").create().await?;
+    let account = json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": { "name": "app" } });
+    edit(&world, items(std::slice::from_ref(&account))).await?;
+
+    let accounts = objects(&world, "pay", "v1", "ServiceAccount", "serviceaccounts");
+    let set_role = async |role: Option<&str>| {
+        let by_team = PatchParams { field_manager: Some("team".into()), ..PatchParams::default() };
+        accounts.patch("app", &by_team, &Patch::Merge(json!({ "metadata": { "annotations": { "role": role } } }))).await
+    };
+    let with_role = set_role(Some("own")).await?;
+
+    world.class("std", items(&[annotated(account, "role", "platform")])).await?;
+    let message = world.not_ready("pay", "ApplyConflict").await?;
+    says(&message, &["\"team\" holds .metadata.annotations.role", "remove that field"])?;
+    ensure!(accounts.get("app").await? == with_role, "it was changed");
+
+    set_role(None).await?;
+    world.ready("pay", "std").await?;
+    ensure!(accounts.get("app").await?.annotations()["role"] == "platform");
     Ok(())
 }
 
@@ -143,7 +168,7 @@ async fn c34_a_key_that_the_class_has_set_before_is_forced_whoever_has_changed_i
 }
 
 #[tokio::test]
-async fn c48_an_object_with_data_of_others_is_released_and_comes_back_if_equal() -> Result<()> {
+async fn c48_an_object_with_data_of_others_loses_the_keys_of_the_class_until_its_item_returns() -> Result<()> {
     let world = Stage::open("c48-data").await?;
     world.namespace("pay").of_class("std").create().await?;
     let item = |name: &str| config_map(name, &json!({ "host": "db" }));
@@ -157,22 +182,56 @@ async fn c48_an_object_with_data_of_others_is_released_and_comes_back_if_equal()
     let (report, _) = planned(&world, "std", &renamed, &["--check"]).await?;
     let changes = report["groups"][0]["changes"].as_array().context("changes")?;
     let released: Vec<_> = changes.iter().filter(|change| change["action"] == "Release").collect();
-    let expected = json!([{ "object": "ConfigMap filled", "action": "Release", "reason": "it holds data of others" }]);
+    let reason = "it holds data of others; it loses the keys of the class";
+    let expected = json!([{ "object": "ConfigMap filled", "action": "Release", "reason": reason }]);
     ensure!(json!(released) == expected, "{report}");
 
     edit(&world, renamed).await?;
     ensure_maps(&world, "pay", &["filled", "new"]).await?;
-    let whole = json!({ "host": "db", "key": "only-copy" });
-    ensure_released(&world, "filled", &whole).await?;
+    ensure_released(&world, "filled", &json!({ "key": "only-copy" })).await?;
+    says(&data_left_behind(&world).await?, &["ConfigMap filled", reason])?;
 
+    // The team has taken the free key, and the returning item does not force.
+    set_as_team(&world, "filled", json!({ "host": "own" })).await?;
+    world.class("std", items(&[item("filled")])).await?;
+    says(&world.not_ready("pay", "ApplyConflict").await?, &[".data.host"])?;
+
+    set_as_team(&world, "filled", json!({ "host": null })).await?;
+    world.ready("pay", "std").await?;
+    let taken_back = maps(&world, "pay").get("filled").await?;
+    ensure!(json!(taken_back.data) == json!({ "host": "db", "key": "only-copy" }));
+    ensure!(!taken_back.annotations().contains_key(LEFT_BEHIND_ANNOTATION), "{taken_back:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c48_a_secret_that_cannot_lose_its_keys_is_released_whole() -> Result<()> {
+    let world = Stage::open("c48-tls").await?;
+    world.namespace("pay").of_class("std").create().await?;
+    let pair = json!({
+        "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "pair" }, "type": "kubernetes.io/tls",
+        "data": { "tls.crt": "YQ==", "tls.key": "Yg==" },
+    });
+    edit(&world, items(&[pair])).await?;
+    let secrets = objects(&world, "pay", "v1", "Secret", "secrets");
+    let extended = Patch::Merge(json!({ "data": { "ca.crt": "Yw==" } }));
+    let before = secrets.patch("pair", &PatchParams::default(), &extended).await?;
+
+    let without = items(&[config_map("other", &json!({}))]);
+    let (report, _) = planned(&world, "std", &without, &["--check"]).await?;
+    says(&report["groups"][0]["changes"].to_string(), &["it stays whole"])?;
+    edit(&world, without).await?;
+
+    let after = secrets.get("pair").await?;
+    ensure!(after.data["data"] == before.data["data"] && !after.labels().contains_key(MANAGED_LABEL), "{after:?}");
+    says(&data_left_behind(&world).await?, &["Secret pair", "it stays whole"])
+}
+
+async fn data_left_behind(world: &Stage) -> Result<String> {
     let events: Api<Event> = Api::namespaced(world.client(), "default");
     let selected = ListParams::default().fields(&format!("regarding.name={},reason=DataLeftBehind", world.name("pay")));
     let event = eventually("the event", async || events.list(&selected).await?.items.pop().context("none")).await?;
-    says(&event.note.unwrap_or_default(), &["ConfigMap filled", "it holds data of others"])?;
-
-    edit(&world, class("IfEqual", &[item("filled")])).await?;
-    ensure!(data(&world, "filled").await? == whole);
-    Ok(())
+    Ok(event.note.unwrap_or_default())
 }
 
 #[tokio::test]

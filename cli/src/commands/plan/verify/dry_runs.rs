@@ -297,6 +297,9 @@ impl Server {
             },
             Step::TryAdoption { object, manifest, exact } => Some(self.try_adoption(object, manifest, *exact).await),
             Step::Patch { object, patch, .. } => Some(self.patch(object, patch).await),
+            Step::Disown { object, patch, .. } if nsclass_reconcile::live::data::removes_keys(patch) => {
+                Some(self.patch(object, patch).await).filter(Outcome::refuses_content)
+            }
             _ => None,
         }
     }

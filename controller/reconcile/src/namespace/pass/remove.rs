@@ -8,16 +8,17 @@ use serde_json::Value;
 
 use super::{Pass, Stop};
 use crate::{
-    inventory::{fate::Fate, object::ObjectRecord},
+    inventory::{fate::{Decision, Fate}, object::ObjectRecord},
     live::{
-        data::holds_data_of_others,
+        data::{self, holds_data_of_others},
+        marks,
         object::{LiveObject, Ownership},
         role_binding::{is_role_binding, subjects},
     },
     namespace::{
         access::condition::Holders,
         pass::cluster::Cluster,
-        record::rules::{DATA_OF_OTHERS, EXCEPTION, Obstacles},
+        record::rules::{DATA_OF_OTHERS, DATA_OF_OTHERS_WHOLE, EXCEPTION, Obstacles},
     },
     object::Refusal,
     request::{Outcome, Purpose, Step},
@@ -161,7 +162,7 @@ impl Removal<'_> {
 
     async fn release(&mut self, pass: &mut Pass<'_, impl Cluster>) -> Result<(), NotRemoved> {
         let Some(live) = self.read_if_ours(pass).await? else { return Ok(()) };
-        match self.write(pass, Step::Disown { object: self.record.reference(), uid: live.uid }).await? {
+        match self.write(pass, self.disown(&live, marks::removal(&live.uid))).await? {
             Outcome::Done => note_if_orphaned_grant(pass, self.record, self.holders.as_ref()),
             Outcome::Read(None) => {}
             other => return Err(NotRemoved::of_write(other)),
@@ -174,7 +175,7 @@ impl Removal<'_> {
     async fn delete(&mut self, pass: &mut Pass<'_, impl Cluster>) -> Result<(), NotRemoved> {
         while let Some(mut live) = self.read_if_ours(pass).await? {
             if live.deleting_since.is_none() && holds_data_of_others(&self.record.identity, &live) {
-                return self.release_with_data(pass, live.uid).await;
+                return self.release_with_data(pass, &live).await;
             }
             if live.deleting_since.is_none() && !self.must_empty(&live) {
                 let Some(remaining) = self.send_deletion(pass, &live.uid).await? else { return Ok(()) };
@@ -194,17 +195,36 @@ impl Removal<'_> {
         Ok(())
     }
 
-    async fn release_with_data(&self, pass: &mut Pass<'_, impl Cluster>, uid: String) -> Result<(), NotRemoved> {
-        let disown = Step::Disown { object: self.record.reference(), uid };
-        match pass.send_for(Purpose::Remove(DATA_OF_OTHERS.reason()), disown).await? {
+    /// One request removes our keys and our marks. If the API server refuses that, as for a Secret of type TLS, the object
+    /// stays whole (class.md C48).
+    async fn release_with_data(&self, pass: &mut Pass<'_, impl Cluster>, live: &LiveObject) -> Result<(), NotRemoved> {
+        let identity = &self.record.identity;
+        if let Some(patch) = data::release_without_our_keys(identity, live) {
+            let outcome = pass.send_for(Purpose::Remove(DATA_OF_OTHERS.reason()), self.disown(live, patch)).await?;
+            if !outcome.refuses_content() {
+                return self.note_release(pass, outcome, DATA_OF_OTHERS);
+            }
+        }
+
+        let disown = self.disown(live, data::release_whole(identity, live));
+        let outcome = pass.send_for(Purpose::Remove(DATA_OF_OTHERS_WHOLE.reason()), disown).await?;
+        self.note_release(pass, outcome, DATA_OF_OTHERS_WHOLE)
+    }
+
+    fn note_release<C>(&self, pass: &mut Pass<'_, C>, outcome: Outcome, decision: Decision) -> Result<(), NotRemoved> {
+        match outcome {
             Outcome::Done => {
-                pass.progress.decisions.insert(self.record.identity.clone(), DATA_OF_OTHERS);
-                pass.progress.report.kept_with_data.push(self.record.identity.clone());
+                pass.progress.decisions.insert(self.record.identity.clone(), decision);
+                pass.progress.report.kept_with_data.push((self.record.identity.clone(), decision.reason()));
                 Ok(())
             }
             Outcome::Read(None) => Ok(()),
             other => Err(NotRemoved::of_write(other)),
         }
+    }
+
+    fn disown(&self, live: &LiveObject, patch: Value) -> Step {
+        Step::Disown { object: self.record.reference(), uid: live.uid.clone(), patch: patch.into() }
     }
 
     async fn write(&self, pass: &mut Pass<'_, impl Cluster>, step: Step) -> Result<Outcome, Stop> {

@@ -39,7 +39,9 @@ type Rule = (fn(&Case<'_>) -> bool, Decision);
 
 pub(crate) const EXCEPTION: Decision = Release.because("it is an exception");
 /// Only the live object shows this, so `pass/remove.rs` decides it.
-pub(crate) const DATA_OF_OTHERS: Decision = Release.because("it holds data of others");
+pub(crate) const DATA_OF_OTHERS: Decision = Release.because("it holds data of others; it loses the keys of the class");
+pub(crate) const DATA_OF_OTHERS_WHOLE: Decision =
+    Release.because("it holds data of others; it stays whole, with any key of the class that cannot be removed");
 
 /// The first rule that applies decides. So only what stands below `waits_for_turn` can wait.
 const RULES: &[Rule] = &[

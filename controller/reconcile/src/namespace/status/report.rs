@@ -51,8 +51,8 @@ pub struct Report {
     pub created: Vec<ObjectIdentity>,
     /// Objects that were deleted.
     pub deleted: Vec<ObjectIdentity>,
-    /// Objects that were released instead, because they hold data of others.
-    pub kept_with_data: Vec<ObjectIdentity>,
+    /// Objects that were released instead, because they hold data of others. Each has words that follow "because".
+    pub kept_with_data: Vec<(ObjectIdentity, &'static str)>,
     /// Changes by others that this pass undid or tried to undo.
     pub repairs: Vec<Repair>,
     /// Suspects that are now as desired.

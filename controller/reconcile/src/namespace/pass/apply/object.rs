@@ -19,7 +19,7 @@ mod role_binding;
 use nsclass_shared::{
     api::{Adoption, Drift, Immutable},
     class::{rank::Rank, render::Fallback},
-    names::OBJECT_NAMESPACE_LABEL,
+    names::{OBJECT_NAMESPACE_LABEL, LEFT_BEHIND_ANNOTATION},
     reason::Reason,
 };
 use serde_json::{Value, json};
@@ -30,7 +30,6 @@ use crate::{
         object::State,
     },
     live::{
-        data::has_keys,
         marks,
         object::{LiveObject, Ownership},
         role_binding::is_role_binding,
@@ -132,6 +131,8 @@ struct Applier<'p, 'a, C> {
     has_edit: bool,
     /// The live object was not managed, and is being taken over.
     is_taking_over: bool,
+    /// The live object was released for the data of others. It gets the item as an edit that overwrites nothing.
+    is_taking_back: bool,
     /// Whether to take fields from other managers.
     force: bool,
     /// Others may have added fields and hidden that in `managedFields`.
@@ -186,6 +187,7 @@ pub(super) async fn apply(
         was_exception,
         has_edit: false,
         is_taking_over: false,
+        is_taking_back: false,
         force: was_exception || desired.settings.drift == Drift::Repair,
         is_suspect: was_exception || suspect.is_some_and(|suspect| suspect.seen),
         is_usurped: was_exception && desired.owns_its_name(),
@@ -230,6 +232,11 @@ impl<C: Cluster> Applier<'_, '_, C> {
         {
             self.has_owners = false;
             self.patch(uid, json!({ "metadata": { "ownerReferences": null } })).await?;
+        }
+        if self.is_taking_back
+            && let Applied::Written { uid, .. } = &applied
+        {
+            self.patch(uid, json!({ "metadata": { "annotations": { LEFT_BEHIND_ANNOTATION: null } } })).await?;
         }
         Ok(applied)
     }
@@ -299,6 +306,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
                     return Err(self.continue_as_repair(live).await);
                 }
             }
+            Ownership::Foreign if self.may_take_back(&live) => self.prepare_taking_back().await?,
             Ownership::Foreign => {
                 self.prepare_takeover(&live).await?;
                 self.is_taking_over = true;
@@ -424,10 +432,13 @@ impl<C: Cluster> Applier<'_, '_, C> {
         if self.is_usurped || self.adoption() == Adoption::Adopt {
             return false;
         }
-        let desired = self.desired;
-        let is_all_ours = desired.exact || desired.owns_its_name() || desired.is_elsewhere();
         let may_be_edit = self.repairs() && !self.has_edit && !self.findings.was_compared;
-        self.is_taking_over || (may_be_edit && has_keys(&desired.identity) && !is_all_ours)
+        self.is_taking_over || self.is_taking_back || (may_be_edit && !self.is_all_ours())
+    }
+
+    /// Whether no value of others has a place in the object.
+    fn is_all_ours(&self) -> bool {
+        self.desired.exact || self.desired.owns_its_name() || self.desired.is_elsewhere()
     }
 
     fn apply_step(&self, precondition: Precondition) -> Step {

@@ -4,7 +4,7 @@ use nsclass_shared::{api::Adoption, names::ADOPT_FOR_ANNOTATION, reason::Reason}
 
 use super::{Applier, Attempt, Break, fail};
 use crate::{
-    live::{fields, object::LiveObject},
+    live::{data, fields, object::LiveObject},
     namespace::pass::{binding, cluster::Cluster},
     request::{Outcome, Step},
 };
@@ -36,8 +36,20 @@ impl<C: Cluster> Applier<'_, '_, C> {
             return Err(not_owned(live, &obstacle));
         }
 
-        self.record_origin().await?;
+        self.record_origin(self.adoption() == Adoption::IfEqual && !self.desired.owns_its_name()).await?;
         self.force = true;
+        Ok(())
+    }
+
+    /// Whether the object is one that we have released, and its item can return without taking anything (class.md C48).
+    pub(super) fn may_take_back(&self, live: &LiveObject) -> bool {
+        data::was_released(&self.desired.identity, live) && !self.is_all_ours() && self.adoption() != Adoption::Adopt
+    }
+
+    pub(super) async fn prepare_taking_back(&mut self) -> Result<(), Break> {
+        self.record_origin(false).await?;
+        self.is_taking_back = true;
+        self.force = false;
         Ok(())
     }
 
@@ -89,8 +101,7 @@ impl<C: Cluster> Applier<'_, '_, C> {
 
     /// Records whether the object counts as one that was there before its class. That comes before the write, or a pass
     /// after a crash could delete the object.
-    async fn record_origin(&mut self) -> Result<(), Break> {
-        let was_found = self.adoption() == Adoption::IfEqual && !self.desired.owns_its_name();
+    async fn record_origin(&mut self, was_found: bool) -> Result<(), Break> {
         let Some(record) = self.pass.records.object_mut(&self.desired.identity) else { return Ok(()) };
         if record.was_found != was_found && !self.was_exception {
             record.was_found = was_found;
