@@ -19,7 +19,7 @@ use nsclass_shared::config::{Config, Settings};
 
 use crate::output::{print_warning, progress};
 pub(crate) use documents::{Document, drop_empty_fields, parse};
-pub(crate) use namespace::namespace_mistakes;
+pub(crate) use namespace::{copied_gate_label, namespace_mistakes};
 
 /// The largest file, in MiB.
 const MAX_MEBIBYTES: u64 = 128;

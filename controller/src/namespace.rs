@@ -11,6 +11,7 @@ mod confirm;
 pub(crate) mod deferred_bindings;
 pub(crate) mod execute;
 pub(crate) mod home;
+mod label;
 mod live;
 pub(crate) mod observe;
 pub(crate) mod reconcile;

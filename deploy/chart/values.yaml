@@ -278,8 +278,8 @@ policies:
   requireClass: null
   # Whether pods wait for the guardrails of their namespace (the kinds in docs/rights.md#the-lock, and
   # namespaceMetadata). Namespaces whose guardrails exist get the label nsclass.io/protected. New: a namespace that has a
-  # class but not this label takes no pod in its first minute. Enforce: it takes none at any age; see docs/rights.md.
-  # Mark: only the label is set. Off: nothing is set, and nothing waits.
+  # class but not this label takes no pod in its first minute, and only then gets the label. Enforce: it takes none at
+  # any age; set Mark first, see docs/rights.md. Mark: only the label is set, at any age. Off: nothing is set, and nothing waits.
   protectFirst: New
   # Which objects of classes with `drift: Repair` only the operator can change or delete. Guardrails: the guardrails
   # and grants in docs/rights.md#the-lock. All: all objects of these classes. None: changes are allowed

@@ -1,6 +1,6 @@
 //! Finds the mistakes in the manifest of a Namespace (class.md C132).
 
-use nsclass_shared::{class::value_rules, validity::is_dns_label};
+use nsclass_shared::{class::value_rules, names::PROTECTED_LABEL, validity::is_dns_label};
 
 use super::{Document, schema};
 
@@ -21,4 +21,18 @@ pub(crate) fn namespace_mistakes(document: &Document) -> Vec<String> {
         mistakes.push(locate(&finding.path, &finding.to_string()));
     }
     mistakes
+}
+
+/// The mistake of a manifest that has the label which admits pods, as an export does (class.md C67).
+pub(crate) fn copied_gate_label(document: &Document) -> Option<String> {
+    let metadata = &document.value["metadata"];
+    metadata["labels"].get(PROTECTED_LABEL)?;
+
+    let path = format!("metadata.labels[{PROTECTED_LABEL}]");
+    Some(format!(
+        "{}: Namespace {}: {path}: this label would admit pods before the guardrails exist; remove it, because the \
+         controller sets it",
+        document.place(&path),
+        metadata["name"].as_str().unwrap_or_default(),
+    ))
 }

@@ -39,7 +39,7 @@ use serde_json::{Value, json};
 use super::{Input, Knowledge, Mode, scope};
 use crate::{
     alike,
-    input::{self, Document, namespace_mistakes, schema},
+    input::{self, Document, copied_gate_label, namespace_mistakes, schema},
     output::{Output, Style},
     preview::keys::{ReadKeys, SCHEMAS, mistyped_class_label},
 };
@@ -85,7 +85,7 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
     let selecting: Vec<_> = catalog.all().iter().filter_map(|class| selecting(&catalog, &settings, class)).collect();
     for (namespace, document) in &input.namespaces {
         if mode.is_validate() {
-            for mistake in namespace_mistakes(document) {
+            for mistake in namespace_mistakes(document).into_iter().chain(copied_gate_label(document)) {
                 run.error(&mistake);
             }
         }

@@ -63,6 +63,16 @@ fn c124_a_note_fails_no_check_and_a_field_without_a_value_is_absent() {
 }
 
 #[test]
+fn c67_a_manifest_with_the_label_that_admits_pods_fails() {
+    let copied = "{ nsclass.io/name: team, nsclass.io/protected: 'false' }";
+
+    let (code, said) = with("{ nsclass.io/name: team }", copied, "validate -f c.yaml -f n.yaml");
+
+    assert_eq!(code, 1);
+    assert!(said.contains("n.yaml:5") && said.contains("would admit pods before the guardrails"), "{said}");
+}
+
+#[test]
 fn c124_a_directory_without_a_file_to_read_is_an_error() {
     let files = [("c.yaml", CLASS), ("teams/shop/n.yaml", NAMESPACE)];
     let (code, said) = nsclass(&files, "validate -f c.yaml -f teams");

@@ -46,6 +46,7 @@ pub use input::{
 pub use pace::classes::Paces;
 pub use pass::{
     cluster::{Cluster, Confirmation, Trial},
+    label::PendingLabel,
     look::is_read_whole,
     reconcile,
 };

@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use nsclass_reconcile::{
-    namespace::{Basis, Cluster, Confirmation, Trial},
+    namespace::{Basis, Cluster, Confirmation, PendingLabel, Trial},
     object::{Desired, Refusal},
     request::{Cause, Outcome, Step},
 };
@@ -20,6 +20,7 @@ use nsclass_shared::{
 use super::{
     confirm,
     execute::execute_with_worker,
+    label::LabelOffer,
     observe::{self, ObserveError, observe},
     roles, volume_claims,
     workers::Worker,
@@ -41,6 +42,7 @@ pub(super) struct RealCluster<'a> {
     /// Whether all objects are compared, or only those in `drift`.
     pub(super) check_all: bool,
     pub(super) drift: PossibleDrift,
+    pub(super) label: &'a LabelOffer,
     /// The longest Retry-After that the API server has sent during this reconcile.
     pub(super) retry_after: Duration,
     /// Set if `confirm` could not read from the API server.
@@ -67,6 +69,14 @@ impl Cluster for RealCluster<'_> {
             outcome = Box::pin(execute_with_worker(self.worker, self.context, self.name, step, cause)).await;
         }
         outcome
+    }
+
+    fn offer_label(&mut self, label: PendingLabel) {
+        self.label.offer(label);
+    }
+
+    fn withdraw_label(&mut self) -> bool {
+        self.label.withdraw()
     }
 
     async fn lacks_cluster_role(&mut self, role: &str) -> bool {

@@ -22,6 +22,7 @@ use tracing::{Instrument, Span};
 use crate::{
     namespace::{
         cluster::RealCluster,
+        label::LabelOffer,
         observe::{self, ObserveError, observe},
         scope, selection, unwritten,
         workers::{Worker, Workers},
@@ -144,9 +145,13 @@ async fn observe_and_run(
     let situation = observe(context, name, cached, verdict, check_all, drift.clone()).await?;
     let reason_before = ready_reason(cached.binding.as_deref());
 
+    let label = &LabelOffer::default();
     let mut cluster =
-        RealCluster { context, name, worker, cached, check_all, drift, retry_after: Duration::ZERO, error: None };
-    let pass = Box::pin(namespace::reconcile(&mut cluster, &situation)).await;
+        RealCluster { context, name, worker, cached, check_all, drift, label, retry_after: Duration::ZERO, error: None };
+    let pass = tokio::select! {
+        pass = Box::pin(namespace::reconcile(&mut cluster, &situation)) => pass,
+        never = label.serve(context, name) => match never {},
+    };
 
     if pass.is_recorded() {
         unwritten::note_up_to_date(context, name);

@@ -7,6 +7,9 @@ controller:
   periodicPassSeconds: {{ .Values.controller.periodicPassSeconds | int64 }}
   namespaceFinalizer: {{ .Values.controller.namespaceFinalizer }}
   markProtected: {{ ne .Values.policies.protectFirst "Off" }}
+  {{- if eq .Values.policies.protectFirst "New" }}
+  markOnlyNew: true
+  {{- end }}
   {{- if eq .Values.policies.protectFirst "Enforce" }}
   guardrailsFirst: true
   {{- end }}

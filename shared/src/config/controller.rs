@@ -1,8 +1,12 @@
 //! `controller:` the controller process.
 
+use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::{ConfigError, in_range};
+
+/// For how long the policy nsclass-protect-new refuses pods in a namespace without its label.
+const NEW_FOR: SignedDuration = SignedDuration::from_mins(1);
 
 /// The controller process. Changes require a restart.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
@@ -17,6 +21,8 @@ pub struct ControllerConfig {
     pub namespace_finalizer: NamespaceFinalizer,
     /// Whether namespaces whose guardrails exist get the label `nsclass.io/protected` (class.md C67).
     pub mark_protected: bool,
+    /// Whether they get it only in their first minute, because pods do not wait for it after that.
+    pub mark_only_new: bool,
     /// Whether the first grants of every namespace wait for its guardrails, as those of claimed namespaces do
     /// (class.md C79).
     pub guardrails_first: bool,
@@ -41,6 +47,7 @@ impl Default for ControllerConfig {
             periodic_pass_seconds: 600,
             namespace_finalizer: NamespaceFinalizer::default(),
             mark_protected: false,
+            mark_only_new: false,
             guardrails_first: false,
             admin_address: std::net::SocketAddr::from((std::net::Ipv6Addr::UNSPECIFIED, 8080)),
         }
@@ -48,6 +55,12 @@ impl Default for ControllerConfig {
 }
 
 impl ControllerConfig {
+    /// Whether a namespace that was `created` then still gets the label `nsclass.io/protected`, if it lacks that.
+    pub fn marks(&self, created: Option<Timestamp>, now: Timestamp) -> bool {
+        let is_new = created.is_none_or(|created| now.duration_since(created) <= NEW_FOR);
+        self.mark_protected && (is_new || !self.mark_only_new)
+    }
+
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         in_range("controller.workers", self.workers.into(), 1..=1000, "1 to 1000")?;
         let seconds = self.periodic_pass_seconds;

@@ -38,6 +38,18 @@ write kind 'if [ -e no-engine ]; then echo "the engine is down" >&2; exit 1; eli
 write minikube 'if [ $1 = status ]; then [ $3 = minikube ]; else echo "$*" >>calls; fi'
 write helm "$(type -P helm)"' "${@/--wait/--no-hooks}"'
 "#;
+/// Stands in for Velero. The API server needs a moment to drop a policy, which is much less than the minute of the gate.
+const RESTORE_STAND_IN: &str = r#"
+restore_namespace() {
+    echo "{ apiVersion: v1, kind: Namespace, metadata: { name: $1, labels: { nsclass.io/name: team } } }" | sed '1i ---' | kubectl create -f -
+    kubectl wait serviceaccount/default -n $1 --for=create --timeout=60s
+}
+velero() {
+    restore_namespace restored
+    for _ in $(seq 20); do kubectl run web --image web -n restored --dry-run=server && break || sleep 1; done
+    kubectl run web --image web -n restored
+}
+"#;
 
 #[tokio::test]
 async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -> Result<()> {
@@ -65,6 +77,47 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
         reader.follow(page, heading).await?;
     }
     Ok(())
+}
+
+/// Velero creates each pod once. The namespace of this backup has a class, and lacks the label `nsclass.io/protected`.
+#[tokio::test]
+async fn c67_the_steps_of_a_restore_admit_its_pods_and_close_the_gate_again() -> Result<()> {
+    let cp = ControlPlane::exclusive_without_crds().await?;
+    let mut reader = Reader::at(&cp).await?;
+    reader.follow("../README.md", "## Install it").await?;
+    reader.profile = RESTORE_STAND_IN.to_owned();
+    let ensure_gate_is_closed = async |namespace: &str| {
+        reader.run(&format!("restore_namespace {namespace}")).await?;
+        let try_pod = format!("kubectl run web --image web -n {namespace} --dry-run=server 2>&1 || true");
+        eventually("pods wait", async || says(&reader.run(&try_pod).await?, &["nsclass-protect-new"])).await
+    };
+    ensure_gate_is_closed("before").await?;
+
+    let page = fs::read_to_string(PathBuf::from(ROOT).join("docs/backup.md"))?;
+    reader.read_text(page.split_once("## Restore a backup").context("no steps")?.1).await?;
+
+    reader.run("kubectl get pod web -n restored").await?;
+    ensure_gate_is_closed("after").await
+}
+
+#[tokio::test]
+async fn c67_by_default_the_label_can_be_removed_without_a_right_and_is_set_only_with_one() -> Result<()> {
+    let cp = ControlPlane::exclusive_without_crds().await?;
+    let reader = Reader::at(&cp).await?;
+    reader.follow("../README.md", "## Install it").await?;
+    let set_up = "kubectl create clusterrole label --verb get,patch --resource namespaces
+        kubectl create clusterrolebinding label --clusterrole label --user tool
+        kubectl create namespace shop";
+    reader.run(set_up).await?;
+    let label_as_tool =
+        async |label: &str| reader.run(&format!("kubectl label namespace shop {label} --as tool 2>&1 || true")).await;
+
+    let set = "nsclass.io/protected=true --dry-run=server";
+    eventually("the policy is in force", async || says(&label_as_tool(set).await?, &["needs the verb manage"])).await?;
+    reader.run("kubectl label namespace shop nsclass.io/protected=true var.nsclass.io/size=small").await?;
+
+    says(&label_as_tool("nsclass.io/protected-").await?, &["unlabeled"])?;
+    says(&label_as_tool("var.nsclass.io/size-").await?, &["needs the verb manage"])
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ pub(crate) mod cluster;
 mod elsewhere;
 mod guardrails;
 mod host_fields;
+pub(crate) mod label;
 pub(crate) mod look;
 mod namespace;
 mod remove;
@@ -13,7 +14,7 @@ mod turn;
 
 use std::collections::BTreeMap;
 
-use nsclass_shared::{class::rank::Rank, identity::ObjectIdentity, reason::Reason};
+use nsclass_shared::{api::Host, class::rank::Rank, identity::ObjectIdentity, reason::Reason};
 
 use super::{
     access::{condition::Holders, remaining::PassResult},
@@ -42,6 +43,7 @@ use turn::Turn;
 pub async fn reconcile(cluster: &mut impl Cluster, cached: &Situation) -> Progress {
     let mut progress = Progress::new(cached);
     if let Some(live) = run(cluster, cached, &mut progress, false).await {
+        cluster.withdraw_label();
         // The first pass may have replaced a lost binding. The second one cannot see that.
         let was_lost = progress.report.lost;
         progress = Progress::new(&live);
@@ -88,7 +90,10 @@ async fn apply_class(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Re
 
     // One patch sets the new fields and removes the old ones, so a removal begins here.
     turn::store_as_begun(pass).await?;
-    host_fields::write(pass, hosts).await?;
+    host_fields::prepare(pass, hosts);
+    host_fields::write_host(pass, hosts, Host::Namespace).await?;
+    namespace::offer_label(pass);
+    host_fields::write_host(pass, hosts, Host::ServiceAccount).await?;
     let allows_access = guardrails::allow_access(pass).await?;
 
     apply::all(pass, Rank::Plain).await?;

@@ -22,6 +22,7 @@
 {{- $scopeLabels := concat (keys ($scope.matchLabels | default dict)) ($values.policies.scopeLabels | default list) | default list -}}
 {{- range $scope.matchExpressions }}{{ $scopeLabels = append $scopeLabels .key }}{{ end -}}
 {{- $lists := dict "guardedKeys" $values.policy.guardedKeys "scopeLabels" ($scopeLabels | uniq | sortAlpha) -}}
+{{- if eq $values.policies.protectFirst "New" }}{{ $_ := set $lists "removableLabels" (list "nsclass.io/protected") }}{{ end -}}
 {{- range $variable := $policy.spec.variables -}}
 {{- with get $lists $variable.name -}}
 {{- /* Adds to a CEL list of strings. JSON strings are valid CEL strings. */ -}}

@@ -50,6 +50,7 @@ fn the_rendered_configuration_has_every_field_with_its_default() -> Result<()> {
     let mut own = Config::default();
     // The label is written for a policy that only the chart installs.
     own.controller.mark_protected = true;
+    own.controller.mark_only_new = true;
     let certificates = own.certificates.clone();
     ensure!(rendered == own, "the chart has\n{rendered}\nand the processes have\n{own}");
     ensure!(certificates.service == "nsclass-webhook", "{}", certificates.service);
@@ -190,10 +191,11 @@ fn c67_pods_wait_only_in_the_scope_of_the_release() -> Result<()> {
     let policy = by_default.get("ValidatingAdmissionPolicy", "nsclass-protect-new")?;
     ensure!(policy["spec"]["matchConstraints"]["namespaceSelector"] == *selector, "{policy}");
     let controller = settings(&by_default)?.config.controller;
-    ensure!(controller.mark_protected && !controller.guardrails_first, "{controller:?}");
+    ensure!(controller.mark_protected && controller.mark_only_new && !controller.guardrails_first, "{controller:?}");
 
     let rendered = Rendered::with(&["policies.protectFirst=\"Mark\""])?;
-    ensure!(settings(&rendered)?.config.controller.mark_protected, "namespaces are not marked");
+    let controller = settings(&rendered)?.config.controller;
+    ensure!(controller.mark_protected && !controller.mark_only_new, "{controller:?}");
     ensure!(rendered.names().iter().all(|name| !name.contains("/nsclass-protect-")), "{:?}", rendered.names());
     Ok(())
 }

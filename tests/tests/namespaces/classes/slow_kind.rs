@@ -12,7 +12,7 @@ use kube::{
     api::{ListParams, Patch, PatchParams},
 };
 use nsclass_reconcile::class::status::NamespaceSummary;
-use nsclass_shared::{api::get_condition, reason::Reason};
+use nsclass_shared::{api::get_condition, names::PROTECTED_LABEL, reason::Reason};
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, until_rule_denies};
 use serde_json::json;
 
@@ -24,10 +24,11 @@ use crate::helpers::{
 const NAMESPACES: usize = 12;
 
 #[tokio::test]
-async fn c36_a_kind_that_is_not_answered_holds_back_only_itself() -> Result<()> {
+async fn c36_c67_a_kind_that_is_not_answered_holds_back_only_itself() -> Result<()> {
     let cp = ControlPlane::exclusive().await?;
     let args = ["--workers", "2"].map(str::to_owned).to_vec();
-    let _operator = Operator::start(&cp, OperatorOptions { args, ..OperatorOptions::default() }).await?;
+    let config = "controller: { markProtected: true }".to_owned();
+    let _operator = Operator::start(&cp, OperatorOptions { args, config, ..OperatorOptions::default() }).await?;
     let (world, released) = (World::new(&cp, "slow"), Arc::new(OnceLock::<()>::new()));
     let webhook = Denier::answering({
         let released = released.clone();
@@ -59,7 +60,10 @@ async fn c36_a_kind_that_is_not_answered_holds_back_only_itself() -> Result<()> 
     });
     let account = json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": { "name": "robot" } });
     world.class("other", items(std::slice::from_ref(&deny))).await?;
-    world.class("std", items(&[config_map("slow", &json!({})), deny, account])).await?;
+    let quota = json!({
+        "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute" }, "spec": { "hard": { "pods": "1" } },
+    });
+    world.class("std", items(&[config_map("slow", &json!({})), deny, account, quota])).await?;
     let mark = cp.audit().mark().await?;
     for i in 0..NAMESPACES {
         world.namespace(&format!("n{i}")).of_class("std").create().await?;
@@ -83,6 +87,12 @@ async fn c36_a_kind_that_is_not_answered_holds_back_only_itself() -> Result<()> 
     })
     .await?;
     Api::<ServiceAccount>::namespaced(cp.admin(), &waiting.name_any()).get("robot").await?;
+    eventually("all namespaces admit pods, also those whose ConfigMap hangs", async || {
+        let protected = world.namespaces().list(&ListParams::default().labels(PROTECTED_LABEL)).await?.items.len();
+        ensure!(protected == NAMESPACES + 1, "{protected} have the label");
+        Ok(())
+    })
+    .await?;
 
     released.get_or_init(|| ());
     for i in 0..NAMESPACES {

@@ -39,6 +39,8 @@ pub struct Situation {
     pub spared_fields: BTreeSet<FieldId>,
     /// Whether its first grants wait for its guardrails (class.md C79).
     pub guardrails_first: bool,
+    /// Whether it gets the label `nsclass.io/protected` if it lacks that (class.md C67).
+    pub(crate) gets_label: bool,
     /// The objects that the class does not manage here (class.md C77).
     pub(crate) exceptions: Exceptions,
     pub(crate) keys: Keys,
@@ -53,6 +55,7 @@ impl Situation {
     /// single passes begin with it.
     pub fn of_observed(observed: Observed) -> Self {
         Self {
+            gets_label: observed.mark_protected,
             observed,
             spared: BTreeSet::new(),
             spared_fields: BTreeSet::new(),

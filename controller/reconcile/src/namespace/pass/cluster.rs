@@ -5,7 +5,7 @@
 
 use nsclass_shared::api::NamespaceClassBinding;
 
-use super::{Pass, Stop};
+use super::{Pass, Stop, label::PendingLabel};
 use crate::{
     namespace::{
         input::{intent::Intent, situation::Situation},
@@ -28,6 +28,14 @@ pub trait Cluster {
     /// Checks with the API server what the pass began with: the namespace, its binding and its classes. `binding` is
     /// the latest version that the pass has written or observed. A reconcile calls this method at most once.
     fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> impl Future<Output = Confirmation>;
+
+    /// Offers to set the label `nsclass.io/protected` beside the pass, in case the other objects take long.
+    fn offer_label(&mut self, _label: PendingLabel) {}
+
+    /// Ends that offer. Returns whether the label was set.
+    fn withdraw_label(&mut self) -> bool {
+        false
+    }
 
     /// Whether a `ClusterRole` is known not to exist. The answer can come from a cache.
     fn lacks_cluster_role(&mut self, _name: &str) -> impl Future<Output = bool> {

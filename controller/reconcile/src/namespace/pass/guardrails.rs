@@ -140,10 +140,7 @@ pub(super) async fn verify(pass: &mut Pass<'_, impl Cluster>) -> Result<bool, St
     if !pass.guardrails.are_lacking && !pass.guardrails.has_read_quotas {
         pass.guardrails.has_read_quotas = true;
 
-        let desired = pass.intent().rendering().into_iter().flat_map(|rendering| &rendering.desired);
-        let quotas: Vec<ObjectRef> =
-            desired.filter(|object| is_quota(&object.identity)).map(Desired::reference).collect();
-        for quota in quotas {
+        for quota in quotas(pass) {
             let (reason, message) = match read_one(pass, quota.clone()).await? {
                 Ok(Some(live)) if is_enforced(&live) => continue,
                 Ok(_) => (Reason::Applying, "it has no status yet, so it limits nothing".to_owned()),
@@ -156,8 +153,13 @@ pub(super) async fn verify(pass: &mut Pass<'_, impl Cluster>) -> Result<bool, St
     Ok(!pass.guardrails.are_lacking)
 }
 
+pub(super) fn quotas<C>(pass: &Pass<'_, C>) -> Vec<ObjectRef> {
+    let desired = pass.intent().rendering().into_iter().flat_map(|rendering| &rendering.desired);
+    desired.filter(|object| is_quota(&object.identity)).map(Desired::reference).collect()
+}
+
 /// The API server takes the limits of a quota from its status, which the controller-manager writes.
-fn is_enforced(quota: &LiveObject) -> bool {
+pub(super) fn is_enforced(quota: &LiveObject) -> bool {
     let mut limits = quota.whole["spec"]["hard"].as_object().into_iter().flatten();
     limits.all(|(resource, _)| !quota.whole["status"]["hard"][resource].is_null())
 }

@@ -27,18 +27,15 @@ use crate::{
 /// The fields that stay as they are for now, although the class has other values. Each has its live value, if any.
 type KeptValues = BTreeMap<FieldId, Option<String>>;
 
-/// Writes all fields. While a grant is yet to be deleted, the Pod Security level is not lowered or removed.
-pub(super) async fn write(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Result<(), Stop> {
+/// Reports the fields that cannot be written. While a grant is yet to be deleted, the Pod Security level is not lowered or
+/// removed.
+pub(super) fn prepare<C>(pass: &mut Pass<'_, C>, hosts: &mut Hosts) {
     for (host, problem) in std::mem::take(&mut hosts.problems) {
         fail(pass, host, problem);
     }
 
     let access_remains = pass.records.objects.iter().any(ObjectRecord::is_grant_to_delete);
     pass.set_obstacles(Obstacles { access_remains, ..pass.obstacles.clone() });
-    for host in Host::ALL {
-        write_host(pass, hosts, host).await?;
-    }
-    Ok(())
 }
 
 /// Lowers or removes the Pod Security level if it was kept for grants that are gone now.
@@ -53,7 +50,7 @@ pub(super) async fn relax_pod_security(pass: &mut Pass<'_, impl Cluster>, hosts:
 
 /// Writes the fields of one host, if the host was read. The host is taken out of `hosts` and put back only on success,
 /// so that a failed write is not repeated in this pass.
-async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: Host) -> Result<(), Stop> {
+pub(super) async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: Host) -> Result<(), Stop> {
     let Some(mut live) = hosts.live.remove(&host) else { return Ok(()) };
     if leaving(&pass.records.fields, host).next().is_some() {
         // Check that the cache is up to date even if no patch follows: the next write of the binding releases the

@@ -13,7 +13,7 @@ use nsclass_shared::{
     reason::Reason,
 };
 
-use super::{Pass, Stop, guardrails, look::label_is_in_doubt};
+use super::{Pass, Stop, guardrails, label::PendingLabel, look::label_is_in_doubt};
 use crate::{
     inventory::object::ObjectRecord,
     live::host,
@@ -74,12 +74,25 @@ fn label_was_set_by_others(namespace: &str, found: &ReadResults) -> bool {
     !owners.is_empty() && !owners.contains(&FIELD_MANAGER)
 }
 
+/// Lets the cluster set the label while the pass applies the other objects, if the guardrails are applied.
+pub(super) fn offer_label(pass: &mut Pass<'_, impl Cluster>) {
+    let Intent::Converge(goal) = pass.intent() else { return };
+    if pass.situation.gets_label && !pass.has_label && !pass.guardrails.are_lacking {
+        let label = PendingLabel { namespace_uid: goal.namespace.uid.clone(), quotas: guardrails::quotas(pass) };
+        pass.cluster.offer_label(label);
+    }
+}
+
 /// Sets or removes the label. A namespace gets the label when all its guardrails work, and keeps it until it leaves its
 /// class.
 pub(super) async fn update_label(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
+    let was_set_meanwhile = pass.cluster.withdraw_label();
+    pass.has_label |= was_set_meanwhile;
+
     let is_earned = match pass.intent() {
         Intent::Converge(_) if !pass.situation.observed.mark_protected => false,
         Intent::Converge(_) if pass.has_label => !pass.has_label_of_other_class(),
+        Intent::Converge(_) if !pass.situation.gets_label => false,
         Intent::Converge(_) => guardrails::verify(pass).await?,
         Intent::LeaveNow(..) => false,
         _ => return Ok(()),

@@ -84,7 +84,10 @@ impl Wanted<'_> {
         let keys = managed.map(|managed| Keys::of(managed, requested.bad_values)).unwrap_or_default();
         let leftovers = managed.map(Leftovers::of).unwrap_or_default();
 
+        let created = subject.namespace.and_then(|namespace| Some(namespace.creation_timestamp()?.0));
+
         Situation {
+            gets_label: settings.config.controller.marks(created, now),
             spared: leftovers.spared,
             spared_fields: leftovers.spared_fields,
             guardrails_first: exceptions.is_claimed || settings.config.controller.guardrails_first,
