@@ -1,13 +1,16 @@
 //! The law of writes, on the real API server. After any past, under each setting of `drift`, whatever a team and
 //! the class then do, and with any fault before the last edit or undo:
 //!
-//! - **Kept:** the object has its UID, and a team's value stays unless C34, C148 or C149 gives it to the class. A key of a
-//!   Secret or `ConfigMap` that the team has filled first stays under `Repair` too.
+//! - **Kept:** the object has its UID, and a team's value stays unless C34, C148 or C149 gives it to the class. A
+//!   field that the team has set first stays under `Repair` too.
 //! - **Arrived:** the other fields of the item are as in a new namespace, or the binding or an event names the object.
 //! - **Predicted:** before each edit, `nsclass plan --check=all` says whether it is refused, whether the object is recreated,
 //!   and which value of a team's it overwrites or removes. Only a recreation that it has named is an exception to Kept.
+//! - **Released:** at the end, the class drops its Secret and its `ConfigMap`, and adds them again. `law/release.rs` has that part.
 //!
 //! `PROPTEST_RNG_SEED` chooses the combinations. `kinds.yaml` has their parts, `faults.rs` the faults, and `model.rs` what is expected.
+
+mod release;
 
 use std::{collections::BTreeMap, path::PathBuf};
 
@@ -83,7 +86,9 @@ async fn play(dice: &mut Rng) -> Result<()> {
     fleet.store_classes().await?;
     let _operator = start().await?;
     fleet.end_outages().await?;
-    fleet.check_edit(&before).await
+    fleet.check_edit(&before).await?;
+
+    fleet.check_release().await
 }
 
 async fn stop(operator: Operator) -> Result<()> {
@@ -552,6 +557,7 @@ impl Fleet<'_> {
             versions: &class.versions[index],
             team: &tenant.team[index],
             has_lost_our_entry: matches!(tenant.past, Past::Restored | Past::LostManagers),
+            has_past: tenant.past != Past::Untouched,
             is_set_back: tenant.set_back.contains(&index),
         }
     }

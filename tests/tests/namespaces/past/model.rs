@@ -14,6 +14,9 @@ use super::fields::{self, Fields, get, has, is_element, is_within, overlap, whol
 /// The name of each object.
 pub(super) const NAME: &str = "web";
 
+/// The fields with a default that an edit can begin to set.
+const DEFAULTED: [&str; 2] = ["spec/replicas", "spec/strategy/type"];
+
 /// The content of `kinds.yaml`.
 #[derive(Deserialize)]
 pub(super) struct Table {
@@ -133,6 +136,8 @@ pub(super) struct Story<'a> {
     pub(super) has_lost_our_entry: bool,
     /// The object has refused the first edit, and a restored binding names the first item as the previous one.
     pub(super) is_set_back: bool,
+    /// Another manager may have written the whole object, and so hold its defaults.
+    pub(super) has_past: bool,
 }
 
 impl Story<'_> {
@@ -174,6 +179,7 @@ impl Story<'_> {
             return true;
         }
 
+        let is_displacing = |item: &Fields| made.change.place.as_ref().is_some_and(|place| has(item, place));
         let is_claimed = match self.drift {
             // C34: a grant is the exception under each setting.
             _ if self.kind.name() == "Role" => since.iter().any(|item| item.contains_key(path)),
@@ -184,20 +190,22 @@ impl Story<'_> {
             _ if self.kind.name() == "Pool" && made.change.scales && !since[0].contains_key(path) => {
                 since.iter().any(|item| item.contains_key(path))
             }
-            // C34: a key that the team has filled first is the class's only if the item has the same value.
+            // C34: a field that the team has set first is the class's only if the item has the same value.
             Drift::Repair if self.is_filled_first(made, path) => {
-                since.iter().any(|item| item.get(path) == made.change.sets.get(path))
+                since.iter().any(|item| item.get(path) == made.change.sets.get(path) || is_displacing(item))
             }
             // C34 and C149: a field of the item, or what displaces one.
-            Drift::Repair => since.iter().any(|item| {
-                item.contains_key(path) || made.change.place.as_ref().is_some_and(|place| has(item, place))
-            }),
+            Drift::Repair => since.iter().any(|item| item.contains_key(path) || is_displacing(item)),
             // C34: outside a team's own elements, an equal value of the item is the class's.
             Drift::Report if made.elements.iter().any(|element| is_within(path, element)) => false,
             Drift::Report => since.iter().any(|item| item.get(path) == made.change.sets.get(path)),
             Drift::Ignore => false,
         };
-        is_claimed || wholes_around(path).any(|whole| self.goes_with_all_in_it(whole))
+        // An edit that is held off never adds the element around that field, so its undo removes none.
+        let is_other_value = |item: &Fields| item.get(path).is_some_and(|value| *value != made.change.sets[path]);
+        let holds_off_edit =
+            self.drift == Drift::Repair && self.is_filled_first(made, path) && since.iter().any(is_other_value);
+        is_claimed || (!holds_off_edit && wholes_around(path).any(|whole| self.goes_with_all_in_it(whole)))
     }
 
     /// C148: a field of the previous revision goes if no repair has followed. The plan was made before the binding was
@@ -209,9 +217,9 @@ impl Story<'_> {
             && self.versions[1..].iter().any(|item| !item.contains_key(path))
     }
 
-    /// Whether it is a key of a Secret or `ConfigMap` that no item had set when the team did.
+    /// Whether no item had set the field when the team did.
     fn is_filled_first(&self, made: &Made, path: &str) -> bool {
-        is_within(path, "data") && self.versions[..=made.edits].iter().all(|item| !item.contains_key(path))
+        !self.kind.is_exact && self.versions[..=made.edits].iter().all(|item| !item.contains_key(path))
     }
 
     /// C148: whether an edit has dropped this element or probe, and it was the class's.
@@ -264,15 +272,16 @@ impl Story<'_> {
     }
 
     /// Whether it is enough that the binding or an event names the object. Under `Repair`, that needs a cause: a change
-    /// that is not valid beside the item, a manager that keeps its fields (C148), or a key that the team had first (C34).
+    /// that is not valid beside the item, a manager that keeps its fields (C148), or a field that others had first (C34).
     pub(super) fn may_be_reported(&self) -> bool {
         let is_cause = |made: &Made| made.change.can_block || made.change.scales || made.manager.ends_with("-tool");
-        let had_key_first = |made: &Made| {
+        let had_field_first = |made: &Made| {
             let is_contested = |path: &String| self.versions[made.edits..].iter().any(|item| item.contains_key(path));
-            let is_new = |path: &String| is_within(path, "data") && !self.versions[made.edits].contains_key(path);
+            let is_new = |path: &String| !self.kind.is_exact && !self.versions[made.edits].contains_key(path);
             made.change.sets.keys().any(|path| is_new(path) && is_contested(path))
         };
-        self.drift != Drift::Repair || self.team.iter().any(|made| is_cause(made) || had_key_first(made))
+        let sets_default = self.versions.iter().any(|item| DEFAULTED.iter().any(|path| item.contains_key(*path)));
+        self.drift != Drift::Repair || (self.has_past && sets_default) || self.team.iter().any(|made| is_cause(made) || had_field_first(made))
     }
 }
 
