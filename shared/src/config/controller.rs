@@ -67,3 +67,22 @@ impl ControllerConfig {
         in_range("controller.periodicPassSeconds", seconds, 10..=86_400, "10 to 86400 seconds")
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn c67_with_mark_only_new_a_namespace_gets_the_label_only_in_its_first_minute() {
+        let marks_at = |config: &ControllerConfig, seconds| {
+            config.marks(Some(Timestamp::UNIX_EPOCH), Timestamp::from_second(seconds).unwrap())
+        };
+        let always = ControllerConfig { mark_protected: true, ..ControllerConfig::default() };
+        let only_new = ControllerConfig { mark_only_new: true, ..always.clone() };
+
+        assert!(marks_at(&only_new, 60));
+        assert!(!marks_at(&only_new, 61));
+        assert!(marks_at(&always, 61));
+        assert!(!marks_at(&ControllerConfig::default(), 0));
+    }
+}

@@ -57,9 +57,19 @@ struct Past {
     /// The leader that began a removal whose reconcile is not over.
     removal_begun_by: Option<usize>,
     origins: BTreeMap<Item, removals::Origin>,
+    /// Whether a selector gave it the class label that it has, or had last.
+    was_selected: bool,
+    /// The grants that its class has dropped during their timed exceptions, each with its UID.
+    dropped_grants: BTreeMap<Item, String>,
 }
 
 impl Past {
+    fn note_label(&mut self, view: &View) {
+        if view.is_in_scope() && !view.class().is_empty() {
+            self.was_selected = view.is_selected;
+        }
+    }
+
     fn is_delay_over(&self, now: Timestamp) -> bool {
         self.leaves_since.is_some_and(|since| since + SignedDuration::from_mins(1) <= now)
     }
@@ -166,7 +176,8 @@ impl Laws {
     /// Caches that are out of date may create and change what the class once said, but take nothing away.
     pub(crate) fn check_outdated_reconcile(&mut self, world: &World, name: &'static str) {
         let past = self.pasts.get_mut(name).unwrap();
-        let (before, after) = (std::mem::take(past), View::of(&world.operator.servers[name]));
+        let (mut before, after) = (std::mem::take(past), View::of(&world.operator.servers[name]));
+        before.note_label(&after);
         let model = &world.model;
         let reconcile = Reconcile {
             world,
@@ -186,7 +197,7 @@ impl Laws {
         let leaves_since = before.leaves_since;
         let removal_begun_by = after.is_removing.then(|| before.removal_begun_by.unwrap_or(self.leader));
         let failure = before.failure.after(&before.view, &after);
-        *past = Past { failure, view: after, leaves_since, removal_begun_by, ..Past::default() };
+        *past = Past { failure, view: after, leaves_since, removal_begun_by, was_selected: before.was_selected, ..Past::default() };
     }
 
     pub(crate) fn take_trace(&mut self, namespace: &str) -> Vec<View> {
@@ -218,10 +229,11 @@ impl Laws {
         reconcile.law(Law::Stopped, is_stopped, is_same);
         reconcile.law(Law::SuspendedObjects, model.is_suspended(&before.bound), before.things == after.things);
         exceptions::check(&reconcile);
+        exceptions::check_dropped_grants(&reconcile, &mut past.dropped_grants);
         removals::check(&reconcile, past);
         contents::check(&reconcile, past);
         rollouts::check(&reconcile, past);
-        if removals::is_large(&reconcile) {
+        if removals::is_large(&reconcile) || removals::ends_deselection(&reconcile, past) {
             // If what was waiting is wanted again, that removal was undone, and this is one of the class in the binding (C47).
             let is_undone =
                 !before.waiting.is_empty() && before.waiting.keys().all(|it| after.managed.contains_key(it));
@@ -234,6 +246,7 @@ impl Laws {
             let is_due = before.waits_until() <= Some(world.operator.now);
             reconcile.law(Law::AnnouncedTime, !is_undone && before.waits_until().is_some(), is_due);
         }
+        past.note_label(&after);
         past.follows_class = applies;
         past.applied = applies.then(|| after.clone()).or(past.applied.take());
         past.trace.push(after.clone());

@@ -61,7 +61,7 @@ impl Reconcile<'_> {
     }
 
     /// Without the revision, it is not known which keys a grant was built from (the limit of C50).
-    fn has_revision(&self, view: &View) -> bool {
+    pub(super) fn has_revision(&self, view: &View) -> bool {
         self.world.operator.revisions.get(&view.bound).zip(view.revision).is_some_and(|(all, it)| all.contains_key(&it))
     }
 

@@ -151,15 +151,17 @@ pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
     let (mut wanted, mut has): (Things, _) = (gives(classes, name, &after.labels).unwrap(), after.managed.clone());
     let blocked: Vec<Item> = wanted.keys().copied().filter(|thing| is_blocked(reconcile, classes, *thing)).collect();
     reconcile.law(Law::FailureIsReported, !blocked.is_empty(), after.says("Ready", "False"));
-    // Only grants go while a kind is unknown, and old guardrails stay until the new ones are there (C36).
+    // Only grants go while a kind is unknown, and old guardrails stay until the new ones are there. A quota holds back no
+    // policy (C36).
     if has_unknown_kind(classes, &after.labels) {
         has.retain(|thing, _| wanted.contains_key(thing) || GRANTS.contains(thing));
     }
     let is_misnamed = |thing: &Item| misnames(classes, after.class(), *thing);
     has.retain(|thing, _| wanted.contains_key(thing) || !is_misnamed(thing));
-    if blocked.iter().any(|thing| GUARDRAILS.contains(thing) && !thing.is_field()) || is_misnamed(&Item::Policy) {
-        has.retain(|thing, _| wanted.contains_key(thing) || !GUARDRAILS.contains(thing));
-    }
+    let policies = [Item::Policy, Item::Cilium];
+    let lacks_policy = policies.iter().any(|policy| blocked.contains(policy)) || is_misnamed(&Item::Policy);
+    let is_held_back = |thing: &Item| lacks_policy || (blocked.contains(&Item::Quota) && !policies.contains(thing));
+    has.retain(|thing, _| wanted.contains_key(thing) || !(GUARDRAILS.contains(thing) && is_held_back(thing)));
     let waits = |thing: &Item| GRANTS.contains(thing) && reconcile.first_grants_wait();
     wanted.retain(|thing, _| !blocked.contains(thing) && !waits(thing));
     has.retain(|thing, _| !blocked.contains(thing) && !reconcile.keeps_unknown_role(*thing));

@@ -1,5 +1,9 @@
 //! What happens to exceptions (C77).
 
+use std::collections::BTreeMap;
+
+use nsclass_shared::api::Host;
+
 use super::{Law, Reconcile};
 use crate::model::{GRANTS, Item, Mistake, THINGS, defines, misnames};
 
@@ -36,6 +40,36 @@ pub(super) fn check(reconcile: &Reconcile<'_>) {
                 && after.says("AccessRemains", "True");
             let waits = GRANTS.contains(&thing) && !after.things.contains_key(&thing) && reconcile.first_grants_wait();
             reconcile.law(Law::ExceptionTakenBack, !keeps_role && !waits, is_back);
+        }
+    }
+}
+
+/// `dropped` has the UIDs of the grants that are to go, and is brought up to date.
+pub(super) fn check_dropped_grants(reconcile: &Reconcile<'_>, dropped: &mut BTreeMap<Item, String>) {
+    let Reconcile { world, model, name, before, after, .. } = reconcile;
+    let server = &world.operator.servers[name];
+    let uid = |grant: Item| server.objects.get(&grant.identity(name)).map(|object| object.uid().to_owned());
+    let is_lasting = |grant: Item| {
+        server.host(Host::Namespace).is_some_and(|namespace| grant.is_excepted(&namespace.json["metadata"]["annotations"]))
+    };
+    dropped.retain(|grant, _| !is_lasting(*grant));
+
+    if after.class().is_empty() && !reconcile.is_stopped() {
+        for (grant, given) in dropped.iter().filter(|(grant, _)| !grant.is_excepted(&after.labels)) {
+            reconcile.law_about(grant, Law::DroppedGrantEnds, true, uid(*grant).as_ref() != Some(given));
+        }
+    }
+    dropped.retain(|grant, given| uid(*grant).as_ref() == Some(given));
+
+    let Some(classes) = model.revision(after.class(), after.revision).filter(|_| reconcile.applies) else { return };
+    let defined = defines(classes, name, &after.labels).unwrap_or_default();
+    dropped.retain(|grant, _| !defined.contains_key(grant) && !misnames(classes, after.class(), *grant));
+    for &grant in after.granted_until.iter().filter(|grant| grant.is_excepted(&after.labels)) {
+        let is_dropped = !defined.contains_key(&grant) && !misnames(classes, after.class(), grant);
+        // A team can have put an object of its own there.
+        let is_given = before.things.get(&grant).is_some_and(|content| !content.starts_with("theirs"));
+        if is_dropped && is_given && let Some(uid) = uid(grant) {
+            dropped.insert(grant, uid);
         }
     }
 }

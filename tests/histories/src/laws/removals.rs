@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use super::{Law, Past, Reconcile};
 use crate::{
-    model::{GRANTS, GUARDRAILS, Item, SIZE, defines, gives, has_unknown_kind, misnames, parts},
+    model::{GRANTS, GUARDRAILS, Item, SIZE, Spec, defines, gives, has_unknown_kind, misnames, parts},
     view::View,
 };
 
@@ -30,6 +30,16 @@ impl Reconcile<'_> {
         let goes_at_once =
             move |grant| self.keys.have_changed() || is_later(grant) || self.before.granted_until.contains(&grant);
         self.lost().filter(move |thing| !(GRANTS.contains(thing) && goes_at_once(*thing)))
+    }
+
+    /// Whether a selector has left it without a class, and that class exists (C51).
+    fn is_deselected(&self, past: &Past) -> bool {
+        past.was_selected && self.after.class().is_empty() && self.model.classes.contains_key(&*self.before.bound)
+    }
+
+    fn is_source(&self, thing: Item) -> bool {
+        let copies_it = |spec: &Spec| spec.items.contains(&thing) && spec.source() == self.name;
+        thing == Item::Login && self.model.classes.values().any(copies_it)
     }
 
     /// Whether an ordinary object has begun to wait, and the new one of its kind could not be applied. That keeps no grant (C47).
@@ -77,12 +87,15 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     reconcile.law(Law::BrokenClassTakesNothing, lacks_class && !leaves, keeps_all);
 
     for thing in before.managed.keys().filter(|thing| !after.managed.contains_key(thing)) {
-        reconcile.law_about(
-            thing,
-            Law::OrphansStay,
-            must_stay(reconcile, *thing, past.origins.get(thing)),
-            !taken.contains(thing),
-        );
+        let gives_access = GRANTS.contains(thing) || (*thing == Item::Login && !reconcile.is_source(*thing));
+        let is_revoked = gives_access && reconcile.is_deselected(past) && !thing.is_excepted(&after.labels);
+        let must_stay = !is_revoked && must_stay(reconcile, *thing, past.origins.get(thing));
+        reconcile.law_about(thing, Law::OrphansStay, must_stay, !taken.contains(thing));
+
+        // Only the revision that the namespace has says which objects are copies.
+        let is_known = GRANTS.contains(thing)
+            || (reconcile.has_revision(before) && reconcile.given(before, &after.labels).contains_key(thing));
+        reconcile.law_about(thing, Law::DeselectionEndsAccess, is_revoked && is_known, !after.things.contains_key(thing));
     }
     if let Some(classes) = model.revision(after.class(), after.revision).filter(|_| reconcile.applies) {
         let is_understood = |thing| !misnames(classes, after.class(), thing);
@@ -124,12 +137,11 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
 }
 
 fn must_stay(
-    Reconcile { world, model, name, before, after, applies, .. }: &Reconcile<'_>,
+    reconcile: &Reconcile<'_>,
     thing: Item,
     origin: Option<&Origin>,
 ) -> bool {
-    let is_source =
-        thing == Item::Login && model.classes.values().any(|it| it.items.contains(&thing) && it.source() == *name);
+    let Reconcile { world, model, name, before, after, applies, .. } = reconcile;
     let is_orphaned = origin.is_some_and(|origin| {
         let orphans = model.classes.get(origin.class).is_some_and(|spec| spec.orphans);
         // `Orphan` does not keep what an edit takes out of the class itself, unless it was set later (C51).
@@ -147,7 +159,7 @@ fn must_stay(
     let is_missing = |source: &str| world.operator.sources().keys().all(|it| it.namespace != source);
     let has_lost_its_source =
         thing == Item::Login && after.class() != before.bound && new_source.is_some_and(is_missing);
-    thing == Item::Data || is_source || (is_orphaned && !is_grant_under_class && !has_lost_its_source)
+    thing == Item::Data || reconcile.is_source(thing) || (is_orphaned && !is_grant_under_class && !has_lost_its_source)
 }
 
 fn note_origins(reconcile: &Reconcile<'_>, origins: &mut BTreeMap<Item, Origin>) {
@@ -190,6 +202,11 @@ pub(super) fn is_large(reconcile: &Reconcile<'_>) -> bool {
     let replaced = reconcile.removed().filter(is_replaced).count();
     reconcile.removed().any(|it| GUARDRAILS.contains(&it))
         || 2 * (reconcile.removed().count() - replaced) > before.managed.len()
+}
+
+/// Whether a namespace that a selector has let go has lost something. That always counts as large (C47).
+pub(super) fn ends_deselection(reconcile: &Reconcile<'_>, past: &Past) -> bool {
+    reconcile.is_deselected(past) && reconcile.removed().next().is_some()
 }
 
 /// Three at once, then three in ten minutes, which is the least that a pace allows.

@@ -13,7 +13,7 @@ mod rollouts;
 use nsclass_histories::{
     Suite, World, check_premises,
     events::{Event, Timing, history},
-    model::{CLASS, CLASSES, Item, NAMESPACES, Spec},
+    model::{CLASS, CLASSES, Item, NAMESPACES, SIZE, Spec},
     play_random,
 };
 use nsclass_needs::size;
@@ -31,6 +31,7 @@ fn c36_c47_c51_c53_c61_c70_c72_c113_c114_the_promises_hold_in_every_history() {
         create_namespaces_at_bad_times(&mut world);
     });
     rename_and_suspend();
+    deselect_and_end_a_dropped_grant();
     check_premises(Suite::AllFeatures);
 }
 
@@ -42,6 +43,19 @@ fn rename_and_suspend() {
     let edit = Event::Write("two", Spec { value: 1, ..spec });
     let renamed = [Event::Select(NAMESPACES.to_vec()), Event::Rename("one", "two"), Event::Later(1)];
     for event in renamed.into_iter().chain([Event::Suspend("two", true), edit, Event::Suspend("two", false)]) {
+        world.play(&event, Timing::default());
+    }
+    world.finish(CLASSES);
+}
+
+/// It can miss these too.
+fn deselect_and_end_a_dropped_grant() {
+    let spec = |items: &[Item]| Spec { items: items.to_vec(), selects: true, orphans: true, ..Spec::default() };
+    let mut world = World::new([spec(&[Item::Data]), spec(&[Item::Crew, Item::Grant]), spec(&[Item::Data])]);
+    let all = || NAMESPACES.to_vec();
+    let dropped = [Event::ExceptUntil(all(), vec![Item::Grant]), Event::Write("one", spec(&[Item::Crew]))];
+    let left = [Event::Select(all()), Event::Label(all(), SIZE, None), Event::Later(15), Event::ExceptionsEnd(all())];
+    for event in dropped.into_iter().chain(left) {
         world.play(&event, Timing::default());
     }
     world.finish(CLASSES);

@@ -33,6 +33,11 @@ fn having(world: &World, thing: Item) -> Vec<&'static str> {
     NAMESPACES.into_iter().filter(|name| world.view(name).managed.contains_key(&thing)).collect()
 }
 
+/// The namespaces that have the thing, managed or not.
+fn keeping(world: &World, thing: Item) -> Vec<&'static str> {
+    NAMESPACES.into_iter().filter(|name| world.view(name).things.contains_key(&thing)).collect()
+}
+
 #[test]
 fn c03_a_class_that_comes_back_without_its_selector_keeps_only_the_labelled_namespaces() {
     let mut world = world(Spec { selects: true, ..spec(&[Map]) });
@@ -559,9 +564,6 @@ fn c77_an_exception_that_is_over_gives_its_object_back_unless_it_is_also_in_the_
 
 #[test]
 fn c77_a_grant_that_its_class_has_dropped_goes_when_its_exception_is_over() {
-    let keeping = |world: &World, thing| -> Vec<_> {
-        NAMESPACES.into_iter().filter(|name| world.view(name).has_unmanaged(thing)).collect()
-    };
     for cut in 0..8 {
         let mut world = world(spec(&[Policy, Map, Grant]));
         play(&mut world, [Event::ExceptUntil(vec!["n0"], vec![Map, Grant]), Event::Except(vec!["n1"], vec![Grant])]);
@@ -601,4 +603,86 @@ fn c50_c77_a_grant_that_a_failed_item_keeps_beyond_its_exception_is_reported() {
 
     assert!(world.view("n0").things.contains_key(&Grant));
     assert!(world.view("n0").says("AccessRemains", "True"));
+}
+
+/// All namespaces are selected by a class with `Orphan`, of whose objects few give access.
+fn selected_by_orphaning_class() -> (World, Spec) {
+    let one = Spec { selects: true, orphans: true, ..spec(&[Quota, Policy, Map, Level, Item::Login, Crew]) };
+    let mut world = world(one.clone());
+    play(&mut world, [Event::Select(NAMESPACES.to_vec())]);
+    (world, one)
+}
+
+#[test]
+fn c47_c51_a_selector_that_matches_nothing_takes_grants_and_copies_at_the_pace() {
+    let (mut world, one) = selected_by_orphaning_class();
+
+    play(&mut world, [Event::Write("one", Spec { selects: false, ..one })]);
+    assert_eq!(keeping(&world, Crew), NAMESPACES);
+    assert!(world.view("n0").mentions("Ready", "the grants and copies of NamespaceClass one will be deleted"));
+
+    play(&mut world, [Event::Later(1)]);
+    assert_eq!(keeping(&world, Crew), ["n3", "n4"]);
+    assert_eq!(keeping(&world, Item::Login), ["n3", "n4"]);
+
+    world.rest();
+    assert_eq!(keeping(&world, Crew), [""; 0]);
+    assert_eq!(keeping(&world, Policy), NAMESPACES);
+}
+
+#[test]
+fn c51_an_empty_label_or_the_deletion_of_the_class_keeps_the_grants_of_a_deselected_namespace() {
+    for way_back in [Event::Label(NAMESPACES.to_vec(), CLASS, Some("")), Event::Delete("one")] {
+        let (mut world, one) = selected_by_orphaning_class();
+
+        play(&mut world, [Event::Write("one", Spec { selects: false, ..one }), way_back, Event::Later(60)]);
+
+        assert_eq!(keeping(&world, Crew), NAMESPACES);
+        assert_eq!(keeping(&world, Item::Login), NAMESPACES);
+        assert_eq!(having(&world, Crew), [""; 0]);
+    }
+}
+
+#[test]
+fn c36_a_failed_quota_holds_back_the_level_but_no_policy() {
+    let mut world = world(spec(&[Policy, Item::Cilium, Level, Map, Early]));
+
+    play(&mut world, [Event::Occupy(vec!["n0"], Quota), Event::Write("one", spec(&[Quota, Map, Early]))]);
+    world.rest();
+
+    assert!(world.view("n0").has_reason("NotOwned"));
+    assert_eq!(keeping(&world, Policy), [""; 0]);
+    assert_eq!(keeping(&world, Level), ["n0"]);
+}
+
+#[test]
+fn c77_a_timed_grant_goes_after_its_namespace_has_left_unless_orphan_keeps_it() {
+    struct Case {
+        name: &'static str,
+        orphans: bool,
+        is_dropped: bool,
+        stays: bool,
+    }
+    let cases = [
+        Case { name: "a dropped grant goes under Orphan too", orphans: true, is_dropped: true, stays: false },
+        Case { name: "Orphan keeps what the class had", orphans: true, is_dropped: false, stays: true },
+        Case { name: "Delete keeps nothing", orphans: false, is_dropped: false, stays: false },
+    ];
+    for Case { name, orphans, is_dropped, stays } in cases {
+        for leave in [Event::Label(vec!["n0"], CLASS, None), Event::Delete("one")] {
+            let with = |items: &[Item]| Spec { orphans, ..spec(items) };
+            let mut world = world(with(&[Policy, Map, Grant]));
+            play(&mut world, [Event::ExceptUntil(vec!["n0"], vec![Grant])]);
+            play(&mut world, is_dropped.then(|| Event::Write("one", with(&[Policy, Map]))));
+
+            play(&mut world, [leave, Event::Later(60), Event::NewLeader]);
+            let view = world.view("n0");
+            assert!(view.things.contains_key(&Grant) && view.bound.is_empty(), "{name}");
+            assert!(!view.class().is_empty() || !view.says("Ready", "False"), "{name}");
+
+            play(&mut world, [Event::ExceptionsEnd(vec!["n0"])]);
+            assert_eq!(world.view("n0").things.contains_key(&Grant), stays, "{name}");
+            assert!(!view.class().is_empty() || world.operator.servers["n0"].binding.is_none(), "{name}");
+        }
+    }
 }
