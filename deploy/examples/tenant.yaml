@@ -15,8 +15,6 @@ spec:
   rollout:
     canary: { matchLabels: { var.nsclass.io/stage: canary } }
     pause: 30m
-  # Takes over a Pod Security label that somebody has set, and existing objects with the names below.
-  adoption: Adopt
   namespaceMetadata:
     labels:
       pod-security.kubernetes.io/enforce: '{{ .Inputs.security }}'

@@ -34,7 +34,8 @@ pub use input::{
     basis::Basis,
     intent::{Intent, intent},
     observed::{
-        ClassState, Coverage, LabelledBy, NamespaceFacts, NamespaceState, Observed, Rendering, Search, Suspect, Suspended, Waiting,
+        ClassState, Coverage, LabelledBy, NamespaceFacts, NamespaceState, Observed, Rendering, Search, Suspect,
+        Suspended, Waiting,
     },
     own::last_applied,
     rebuild::damage,

@@ -146,8 +146,17 @@ async fn observe_and_run(
     let reason_before = ready_reason(cached.binding.as_deref());
 
     let label = &LabelOffer::default();
-    let mut cluster =
-        RealCluster { context, name, worker, cached, check_all, drift, label, retry_after: Duration::ZERO, error: None };
+    let mut cluster = RealCluster {
+        context,
+        name,
+        worker,
+        cached,
+        check_all,
+        drift,
+        label,
+        retry_after: Duration::ZERO,
+        error: None,
+    };
     let pass = tokio::select! {
         pass = Box::pin(namespace::reconcile(&mut cluster, &situation)) => pass,
         never = label.serve(context, name) => match never {},

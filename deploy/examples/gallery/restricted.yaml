@@ -7,8 +7,6 @@ kind: NamespaceClass
 metadata:
   name: restricted
 spec:
-  # Takes over the label if somebody already set it, for example to a weaker level.
-  adoption: Adopt
   # Labels of the namespace itself. Tenants cannot change them there.
   namespaceMetadata:
     labels:

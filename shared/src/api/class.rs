@@ -141,7 +141,8 @@ pub struct ClassSpec {
     #[serde(default)]
     pub drift: Drift,
     /// What happens to the objects when a namespace leaves the class, or when the class is deleted. `Delete` deletes
-    /// them. `Orphan` keeps them, and the operator no longer manages them. Both happen after `optOutDelay`. The
+    /// them. `Orphan` keeps them, and the operator no longer manages them. Both happen after `optOutDelay`. A
+    /// namespace that `namespaceSelector` lets go keeps no grants and copies. The
     /// annotation `nsclass.io/on-delete` of an item overrides this for its object. A `PersistentVolumeClaim` is deleted
     /// only if its item has that annotation with the value `Delete`.
     #[serde(default)]

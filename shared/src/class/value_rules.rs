@@ -29,8 +29,8 @@ use super::{
 use crate::identity::RBAC_GROUP;
 use field::{Field, Mistake, Mistakes};
 pub use network_policy::parse_range;
-pub use pod_security::{POD_SECURITY_LEVELS, is_older_version, is_weaker_level};
 pub(super) use pod_security::refusal as pod_security_refusal;
+pub use pod_security::{POD_SECURITY_LEVELS, is_older_version, is_weaker_level};
 pub use resources::{is_extended, needs_equal_request_and_limit};
 
 /// Stands for the value of a template. No rule reads a boolean, and every rule skips a value of the wrong type.

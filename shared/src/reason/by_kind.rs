@@ -33,8 +33,7 @@ pub const UNDO_IN_THE_OBJECT: &str = "undo that change in this one object; until
 pub const FILLED_FIRST: &str = "the class begins to set a field that has another value already:";
 const FIELDS_FILLED_FIRST: KindFamily = KindFamily("a field that a team has set first", |_| false);
 /// The remedy for a field that a team has set before the class.
-pub const REMOVE_THE_FIELD: &str =
-    "in the object, remove that field or give it the value of the item. You can also remove it from the item, or set \
+pub const REMOVE_THE_FIELD: &str = "in the object, remove that field or give it the value of the item. You can also remove it from the item, or set \
      adoption: Adopt on the class, which overwrites its value";
 
 /// The first row that fits counts.

@@ -197,7 +197,14 @@ impl Laws {
         let leaves_since = before.leaves_since;
         let removal_begun_by = after.is_removing.then(|| before.removal_begun_by.unwrap_or(self.leader));
         let failure = before.failure.after(&before.view, &after);
-        *past = Past { failure, view: after, leaves_since, removal_begun_by, was_selected: before.was_selected, ..Past::default() };
+        *past = Past {
+            failure,
+            view: after,
+            leaves_since,
+            removal_begun_by,
+            was_selected: before.was_selected,
+            ..Past::default()
+        };
     }
 
     pub(crate) fn take_trace(&mut self, namespace: &str) -> Vec<View> {

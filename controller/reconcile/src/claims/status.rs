@@ -193,7 +193,8 @@ fn readiness(
     let current_status =
         binding_status.filter(|status| namespace.metadata.uid.as_ref() == Some(&status.observed_namespace_uid));
     let binding_ready = current_status.and_then(|status| get_condition(&status.conditions, conditions::READY));
-    let gets_label = rules.settings.config.controller.marks(namespace.creation_timestamp().map(|time| time.0), rules.now);
+    let gets_label =
+        rules.settings.config.controller.marks(namespace.creation_timestamp().map(|time| time.0), rules.now);
     match (binding_ready, home.unenforced.get(&name)) {
         (None, _) => Creating.because("the objects of its class are being created"),
         // Its grants wait for the quota (class.md C79).
@@ -204,10 +205,8 @@ fn readiness(
             message: ready.message.clone(),
         },
         (_, Some(why)) => QuotaNotEnforced.because(why),
-        _ if gets_label && !namespace.labels().contains_key(PROTECTED_LABEL) => {
-            Creating
-                .because(format!("the namespace does not have the label {PROTECTED_LABEL} yet, so pods can be refused"))
-        }
+        _ if gets_label && !namespace.labels().contains_key(PROTECTED_LABEL) => Creating
+            .because(format!("the namespace does not have the label {PROTECTED_LABEL} yet, so pods can be refused")),
         _ if life::is_kept(namespace) => {
             Usable.because("the namespace has the objects of its class, and an admin keeps it for good")
         }

@@ -60,7 +60,17 @@ impl FieldRecord {
         let id = self.id.clone();
         let value = self.value.clone();
         let earlier = self.earlier.clone();
-        FieldEntry { id, value, pending: self.is_pending, found: self.was_found, earlier, on_delete, from, going, class }
+        FieldEntry {
+            id,
+            value,
+            pending: self.is_pending,
+            found: self.was_found,
+            earlier,
+            on_delete,
+            from,
+            going,
+            class,
+        }
     }
 
     /// For messages.

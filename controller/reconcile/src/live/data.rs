@@ -4,7 +4,10 @@
 
 use nsclass_shared::{
     identity::ObjectIdentity,
-    names::{ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, FIELD_MANAGER, ON_DELETE_ANNOTATION, LEFT_BEHIND_ANNOTATION, SOURCE_VERSION_ANNOTATION},
+    names::{
+        ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, FIELD_MANAGER, LEFT_BEHIND_ANNOTATION, ON_DELETE_ANNOTATION,
+        SOURCE_VERSION_ANNOTATION,
+    },
 };
 use serde_json::{Value, json};
 
@@ -73,7 +76,8 @@ pub(crate) fn release_whole(object: &ObjectIdentity, live: &LiveObject) -> Value
 /// The same patch, which also removes the keys that only we hold. `None` if there are none.
 pub(crate) fn release_without_our_keys(object: &ObjectIdentity, live: &LiveObject) -> Option<Value> {
     // An entry that was too large to analyse can hold any key.
-    let is_known = |manager: &String| manager == FIELD_MANAGER || live.others.iter().any(|held| held.manager == *manager);
+    let is_known =
+        |manager: &String| manager == FIELD_MANAGER || live.others.iter().any(|held| held.manager == *manager);
     if !live.managers.iter().all(is_known) {
         return None;
     }
@@ -128,7 +132,10 @@ mod tests {
         let held = |fields: Value| Held { manager: "team".into(), fields: fields.into() };
         let live = LiveObject {
             own: json!({ "f:data": { "f:ours": {}, "f:shared": {}, "f:text": {} } }).into(),
-            others: vec![held(json!({ "f:data": { "f:shared": {} } })), held(json!({ "f:stringData": { "f:text": {} } }))],
+            others: vec![
+                held(json!({ "f:data": { "f:shared": {} } })),
+                held(json!({ "f:stringData": { "f:text": {} } })),
+            ],
             whole: json!({ "data": { "ours": "", "shared": "", "text": "", "unrecorded": "" } }),
             ..LiveObject::default()
         };

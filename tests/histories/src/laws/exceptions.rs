@@ -50,7 +50,9 @@ pub(super) fn check_dropped_grants(reconcile: &Reconcile<'_>, dropped: &mut BTre
     let server = &world.operator.servers[name];
     let uid = |grant: Item| server.objects.get(&grant.identity(name)).map(|object| object.uid().to_owned());
     let is_lasting = |grant: Item| {
-        server.host(Host::Namespace).is_some_and(|namespace| grant.is_excepted(&namespace.json["metadata"]["annotations"]))
+        server
+            .host(Host::Namespace)
+            .is_some_and(|namespace| grant.is_excepted(&namespace.json["metadata"]["annotations"]))
     };
     dropped.retain(|grant, _| !is_lasting(*grant));
 
@@ -68,7 +70,10 @@ pub(super) fn check_dropped_grants(reconcile: &Reconcile<'_>, dropped: &mut BTre
         let is_dropped = !defined.contains_key(&grant) && !misnames(classes, after.class(), grant);
         // A team can have put an object of its own there.
         let is_given = before.things.get(&grant).is_some_and(|content| !content.starts_with("theirs"));
-        if is_dropped && is_given && let Some(uid) = uid(grant) {
+        if is_dropped
+            && is_given
+            && let Some(uid) = uid(grant)
+        {
             dropped.insert(grant, uid);
         }
     }

@@ -95,7 +95,12 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
         // Only the revision that the namespace has says which objects are copies.
         let is_known = GRANTS.contains(thing)
             || (reconcile.has_revision(before) && reconcile.given(before, &after.labels).contains_key(thing));
-        reconcile.law_about(thing, Law::DeselectionEndsAccess, is_revoked && is_known, !after.things.contains_key(thing));
+        reconcile.law_about(
+            thing,
+            Law::DeselectionEndsAccess,
+            is_revoked && is_known,
+            !after.things.contains_key(thing),
+        );
     }
     if let Some(classes) = model.revision(after.class(), after.revision).filter(|_| reconcile.applies) {
         let is_understood = |thing| !misnames(classes, after.class(), thing);
@@ -136,11 +141,7 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
     }
 }
 
-fn must_stay(
-    reconcile: &Reconcile<'_>,
-    thing: Item,
-    origin: Option<&Origin>,
-) -> bool {
+fn must_stay(reconcile: &Reconcile<'_>, thing: Item, origin: Option<&Origin>) -> bool {
     let Reconcile { world, model, name, before, after, applies, .. } = reconcile;
     let is_orphaned = origin.is_some_and(|origin| {
         let orphans = model.classes.get(origin.class).is_some_and(|spec| spec.orphans);

@@ -6,7 +6,7 @@ use kube::{
     Api, ResourceExt,
     api::{DeleteParams, ListParams, Patch, PatchParams, PostParams},
 };
-use nsclass_shared::names::{MANAGED_LABEL, LEFT_BEHIND_ANNOTATION};
+use nsclass_shared::names::{LEFT_BEHIND_ANNOTATION, MANAGED_LABEL};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 

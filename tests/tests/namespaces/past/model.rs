@@ -281,7 +281,9 @@ impl Story<'_> {
             made.change.sets.keys().any(|path| is_new(path) && is_contested(path))
         };
         let sets_default = self.versions.iter().any(|item| DEFAULTED.iter().any(|path| item.contains_key(*path)));
-        self.drift != Drift::Repair || (self.has_past && sets_default) || self.team.iter().any(|made| is_cause(made) || had_field_first(made))
+        self.drift != Drift::Repair
+            || (self.has_past && sets_default)
+            || self.team.iter().any(|made| is_cause(made) || had_field_first(made))
     }
 }
 

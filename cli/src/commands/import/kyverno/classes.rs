@@ -53,8 +53,8 @@ impl Imported {
 
         if self.synchronize && selectors(&self.items).any(|selector| selects_by_labels(&selector)) {
             differences.push(
-                "until you remove onDelete: Orphan, a namespace that the class no longer selects keeps these objects; \
-                 one that only stops matching the nsclass.io/when of an item loses its object",
+                "until you remove onDelete: Orphan, a namespace that the class no longer selects keeps these objects, \
+                 except for grants and copies; one that only stops matching the nsclass.io/when of an item loses its object",
             );
         }
 

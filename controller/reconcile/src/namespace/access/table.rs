@@ -217,7 +217,8 @@ impl ObjectRecord {
     }
 
     fn is_orphaned(&self, situation: &Situation, intent: &Intent) -> bool {
-        situation.spared.contains(&self.identity) || Recorded::Object(self).on_delete(situation, intent) == OnDelete::Orphan
+        situation.spared.contains(&self.identity)
+            || Recorded::Object(self).on_delete(situation, intent) == OnDelete::Orphan
     }
 }
 

@@ -8,7 +8,10 @@ use serde_json::Value;
 
 use super::{Pass, Stop};
 use crate::{
-    inventory::{fate::{Decision, Fate}, object::ObjectRecord},
+    inventory::{
+        fate::{Decision, Fate},
+        object::ObjectRecord,
+    },
     live::{
         data::{self, holds_data_of_others},
         marks,

@@ -50,7 +50,8 @@ pub(super) fn is_unset(records: &[FieldRecord], live: &Value) -> bool {
 /// Records the labels of the namespace `live` that the class begins to replace, and whether its version must go.
 pub(super) fn note_earlier_labels(records: &mut [FieldRecord], live: &Value) {
     let value = |key: &str| Some((key.to_owned(), host::value(live, &label(key))?));
-    let earlier: BTreeMap<_, _> = [POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL].into_iter().filter_map(value).collect();
+    let earlier: BTreeMap<_, _> =
+        [POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL].into_iter().filter_map(value).collect();
 
     let version_of_class = records.iter().find(|record| record.id == version_label());
     let replaces_version = version_of_class.is_some_and(|version| version.must_be_set);

@@ -78,8 +78,9 @@ impl Fleet<'_> {
 fn keys_of_operator_alone(object: &Value) -> Vec<&String> {
     let entries = object["metadata"]["managedFields"].as_array().map_or(&[][..], Vec::as_slice);
     let is_alone = |key: &&String| {
-        let holds =
-            |entry: &&Value| ["f:data", "f:stringData"].iter().any(|map| entry["fieldsV1"][map][format!("f:{key}")].is_object());
+        let holds = |entry: &&Value| {
+            ["f:data", "f:stringData"].iter().any(|map| entry["fieldsV1"][map][format!("f:{key}")].is_object())
+        };
         entries.iter().filter(holds).map(|entry| &entry["manager"]).eq([&json!(FIELD_MANAGER)])
     };
     object["data"].as_object().into_iter().flat_map(|data| data.keys()).filter(is_alone).collect()

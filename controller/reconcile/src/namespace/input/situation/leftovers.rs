@@ -120,7 +120,8 @@ impl OrphanCheck<'_> {
     fn is_deselected_copy(&self, object: &ObjectIdentity) -> bool {
         let Managed { settings, target, observed, class, .. } = self.managed;
         let (Some(class), true) = (class, observed.is_deselected()) else { return false };
-        let item = target.recorded(class.name()).and_then(|recorded| class.item_for(object, &recorded, &settings.guarded));
+        let item =
+            target.recorded(class.name()).and_then(|recorded| class.item_for(object, &recorded, &settings.guarded));
         item.is_some_and(|item| item.source().is_some())
     }
 

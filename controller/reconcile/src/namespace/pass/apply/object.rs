@@ -19,7 +19,7 @@ mod role_binding;
 use nsclass_shared::{
     api::{Adoption, Drift, Immutable},
     class::{rank::Rank, render::Fallback},
-    names::{OBJECT_NAMESPACE_LABEL, LEFT_BEHIND_ANNOTATION},
+    names::{LEFT_BEHIND_ANNOTATION, OBJECT_NAMESPACE_LABEL},
     reason::Reason,
 };
 use serde_json::{Value, json};
