@@ -49,7 +49,7 @@ laws! {
         OrphansStay: "orphans and sources stay (C51)",
         DeselectionEndsAccess: "a namespace that a selector lets go keeps no grants and copies (C51)",
         TypoReplacesNothing: "what is not understood replaces nothing (C36)",
-        UnknownKind: "an unknown kind lets only grants go (C36)",
+        UnknownKind: "an unknown kind lets only grants and the copies of another source go (C36, C64)",
         RenameTakesNothing: "a renamed class with a selector takes nothing away (C66)",
         RemovalConfirmed: "only the API server can justify a removal (C53)",
         Pace: "large removals are paced (C47)",

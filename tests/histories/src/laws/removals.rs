@@ -37,6 +37,15 @@ impl Reconcile<'_> {
         past.was_selected && self.after.class().is_empty() && self.model.classes.contains_key(&*self.before.bound)
     }
 
+    /// Whether it is a copy that the new class has from another source, which is missing (C64).
+    fn has_lost_its_source(&self, thing: Item) -> bool {
+        let Self { world, model, name, before, after, .. } = self;
+        let defined = model.revision(after.class(), after.revision).and_then(|it| defines(it, name, &after.labels));
+        let new_source = defined.and_then(|all| Some(all.get(&Item::Login)?.spec.source()));
+        let is_missing = |source: &str| world.operator.sources().keys().all(|it| it.namespace != source);
+        thing == Item::Login && after.class() != before.bound && new_source.is_some_and(is_missing)
+    }
+
     fn is_source(&self, thing: Item) -> bool {
         let copies_it = |spec: &Spec| spec.items.contains(&thing) && spec.source() == self.name;
         thing == Item::Login && self.model.classes.values().any(copies_it)
@@ -110,7 +119,8 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
             reconcile.removed().all(is_understood),
         );
         let is_unknown = has_unknown_kind(classes, &after.labels);
-        reconcile.law(Law::UnknownKind, is_unknown, reconcile.lost().all(|thing| GRANTS.contains(&thing)));
+        let ends_access = |thing| GRANTS.contains(&thing) || reconcile.has_lost_its_source(thing);
+        reconcile.law(Law::UnknownKind, is_unknown, reconcile.lost().all(ends_access));
     }
     let has_successor = after.is_selected && ["one", "two"].into_iter().any(selects);
     reconcile.law(Law::RenameTakesNothing, leaves && has_successor, keeps_all);
@@ -142,7 +152,7 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
 }
 
 fn must_stay(reconcile: &Reconcile<'_>, thing: Item, origin: Option<&Origin>) -> bool {
-    let Reconcile { world, model, name, before, after, applies, .. } = reconcile;
+    let Reconcile { model, after, applies, .. } = reconcile;
     let is_orphaned = origin.is_some_and(|origin| {
         let orphans = model.classes.get(origin.class).is_some_and(|spec| spec.orphans);
         // `Orphan` does not keep what an edit takes out of the class itself, unless it was set later (C51).
@@ -154,13 +164,9 @@ fn must_stay(reconcile: &Reconcile<'_>, thing: Item, origin: Option<&Origin>) ->
     });
     // A class orphans a grant only if the namespace is left without a class (C51).
     let is_grant_under_class = GRANTS.contains(&thing) && *applies;
-    // A copy goes if the new class has it from another source, also if that is missing (C64).
-    let defined = model.revision(after.class(), after.revision).and_then(|it| defines(it, name, &after.labels));
-    let new_source = defined.and_then(|all| Some(all.get(&Item::Login)?.spec.source()));
-    let is_missing = |source: &str| world.operator.sources().keys().all(|it| it.namespace != source);
-    let has_lost_its_source =
-        thing == Item::Login && after.class() != before.bound && new_source.is_some_and(is_missing);
-    thing == Item::Data || reconcile.is_source(thing) || (is_orphaned && !is_grant_under_class && !has_lost_its_source)
+    thing == Item::Data
+        || reconcile.is_source(thing)
+        || (is_orphaned && !is_grant_under_class && !reconcile.has_lost_its_source(thing))
 }
 
 fn note_origins(reconcile: &Reconcile<'_>, origins: &mut BTreeMap<Item, Origin>) {

@@ -594,6 +594,18 @@ fn c51_c64_a_copy_goes_in_a_switch_to_a_missing_source_although_its_old_class_or
 }
 
 #[test]
+fn c36_c64_a_copy_goes_in_a_switch_to_a_missing_source_although_a_kind_is_unknown() {
+    let two = Spec { value: 2, mistake: Some((Policy, Mistake::Kind)), ..spec(&[Item::Login, Policy]) };
+    let mut world = World::new([spec(&[Data]), spec(&[Item::Login, Map]), two]);
+
+    play(&mut world, [Event::Remove(vec!["n0"]), Event::Label(vec!["n2"], CLASS, Some("two"))]);
+
+    // The item of the copy is understood, and says that the old credential is not for this namespace.
+    assert!(!world.view("n2").things.contains_key(&Item::Login));
+    assert!(world.view("n2").managed.contains_key(&Map));
+}
+
+#[test]
 fn c50_c77_a_grant_that_a_failed_item_keeps_beyond_its_exception_is_reported() {
     let mut world = world(spec(&[Policy, Map, Grant]));
     let mistyped = Spec { mistake: Some((Grant, Mistake::Kind)), ..spec(&[Policy, Map, Grant]) };
