@@ -150,6 +150,7 @@ data:
       periodicPassSeconds: 600
       namespaceFinalizer: WhenOwed
       markProtected: true
+      markOnlyNew: true
     webhook:
       address: "[::]:8443"
       adminAddress: "[::]:8080"
@@ -1551,10 +1552,11 @@ spec:
                   and `nsclass.io/except-until` of the namespace name. Each entry
                   has `object`, `state` and, if it ends by itself, `until`. A grant
                   of the class has `grantUid`, and `endsGrant` if it goes at the end
-                  unless the class still has it. `Active`: the class does not manage
-                  the object here. `NoMatch`: the class has no such object for this
-                  namespace. `Ignored`: the namespace is claimed. `Ending`: the annotation
-                  no longer names it, and it is not taken back yet.'
+                  unless the class still has it. `dropped` says that no class has
+                  it any more. `Active`: the class does not manage the object here.
+                  `NoMatch`: the class has no such object for this namespace. `Ignored`:
+                  the namespace is claimed. `Ending`: the annotation no longer names
+                  it, and it is not taken back yet.'
                 x-kubernetes-preserve-unknown-fields: true
               failingSince:
                 description: The revision with which the namespace began to fail,
@@ -1574,8 +1576,9 @@ spec:
                   or on its service account `default`, or is about to set. Each entry
                   has `kind`, `field`, `key` and `value`. It can also have `pending`,
                   until the value is known to be set; `found`, if the value was there
-                  before and therefore stays; and `onDelete`, `from`, `going` and
-                  `class` as in the inventory.
+                  before and therefore stays; `earlier`, the labels of Pod Security
+                  that return when the level goes; and `onDelete`, `from`, `going`
+                  and `class` as in the inventory.
                 x-kubernetes-preserve-unknown-fields: true
               inventory:
                 description: Every object that the operator created in the namespace
@@ -1653,6 +1656,10 @@ spec:
                 description: The revision of the class that was last applied here.
                 maxLength: 8
                 type: string
+              selected:
+                description: Set if the `namespaceSelector` of a class gave the namespace
+                  the class label that it has, or had last.
+                type: boolean
               switching:
                 description: Set while a namespace with the label `nsclass.io/protected`
                   changes its class, until it has the new guardrails or loses the
@@ -1888,7 +1895,7 @@ spec:
                 description: |-
                   Labels and annotations that each namespace of the class gets itself, such as `pod-security.kubernetes.io/enforce`. Values can use variables that tenants cannot set. In the namespace, only users with the verb `manage` on its binding can change these keys. They are removed with the objects of the class.
 
-                  If another field manager already set one of the keys to another value, that key is not set, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
+                  If another field manager already set one of the keys to another value, that key is not set, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. A weaker level or an older version of Pod Security is always replaced. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
                 properties:
                   annotations:
                     additionalProperties:
@@ -1959,9 +1966,10 @@ spec:
                 description: What happens to the objects when a namespace leaves the
                   class, or when the class is deleted. `Delete` deletes them. `Orphan`
                   keeps them, and the operator no longer manages them. Both happen
-                  after `optOutDelay`. The annotation `nsclass.io/on-delete` of an
-                  item overrides this for its object. A `PersistentVolumeClaim` is
-                  deleted only if its item has that annotation with the value `Delete`.
+                  after `optOutDelay`. A namespace that `namespaceSelector` lets go
+                  keeps no grants and copies. The annotation `nsclass.io/on-delete`
+                  of an item overrides this for its object. A `PersistentVolumeClaim`
+                  is deleted only if its item has that annotation with the value `Delete`.
                 enum:
                 - Delete
                 - Orphan
@@ -3004,7 +3012,7 @@ spec:
         app.kubernetes.io/name: nsclass
       annotations:
         # Restarts pods for settings that need it. Other changes take effect without a restart.
-        checksum/restart: ef33ae99bf4a8d2c3e230ced29c31330641a978763b7a222e60574d463d324c7
+        checksum/restart: 88a9f0c26c691ca82880ff9dd7682ec99b5e6ab386fbb406dc6d24c51366cb57
     spec:
       serviceAccountName: nsclass-controller
       # Current reconciles can take 25 s.
@@ -3101,7 +3109,7 @@ spec:
         app.kubernetes.io/name: nsclass
       annotations:
         # Restarts pods for settings that need it. Other changes take effect without a restart.
-        checksum/restart: 87067b815e85b570b56aaa87e9545284fbef32eb9f9cb1f14c9ddd201957050c
+        checksum/restart: 4d1b842c4813b2b709607032b8e20bc4769afcdd3fe41dade9c3e13abcc617b7
     spec:
       serviceAccountName: nsclass-webhook
       # Time to accept requests for a while and then close connections.
@@ -3589,6 +3597,8 @@ spec:
     name: guardedKeys
   - expression: '[]'
     name: scopeLabels
+  - expression: '[] + ["nsclass.io/protected"]'
+    name: removableLabels
   - expression: 'oldObject == null ? [] : oldObject.metadata.?annotations[?''nsclass.io/locked-keys''].orValue('''').split('','')'
     name: keysOfClass
   - expression: '''pod-security.kubernetes.io/enforce'' in variables.keysOfClass ?
@@ -3623,10 +3633,11 @@ spec:
     name: excess
   - expression: 'variables.excess != '''' || variables.labels == variables.oldLabels
       ? [] : (variables.labels.filter(k, !(k in variables.oldLabels) || variables.oldLabels[k]
-      != variables.labels[k]) + variables.oldLabels.filter(k, !(k in variables.labels)))
-      .filter(k, k != ''nsclass.io/name'' && (k.startsWith(''nsclass.io/'') || k.contains(''.nsclass.io/'')
-      || k in variables.guardedKeys || k in variables.lockedKeys || (k in variables.scopeLabels
-      && (variables.hasClass || variables.isOfClaims))))'
+      != variables.labels[k]) + variables.oldLabels.filter(k, !(k in variables.labels)
+      && !(k in variables.removableLabels))) .filter(k, k != ''nsclass.io/name'' &&
+      (k.startsWith(''nsclass.io/'') || k.contains(''.nsclass.io/'') || k in variables.guardedKeys
+      || k in variables.lockedKeys || (k in variables.scopeLabels && (variables.hasClass
+      || variables.isOfClaims))))'
     name: changedLabels
   - expression: 'variables.excess != '''' || variables.annotations == variables.oldAnnotations
       ? [] : (variables.annotations.filter(k, !(k in variables.oldAnnotations) ||

@@ -193,7 +193,7 @@ spec:
                 description: |-
                   Labels and annotations that each namespace of the class gets itself, such as `pod-security.kubernetes.io/enforce`. Values can use variables that tenants cannot set. In the namespace, only users with the verb `manage` on its binding can change these keys. They are removed with the objects of the class.
 
-                  If another field manager already set one of the keys to another value, that key is not set, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
+                  If another field manager already set one of the keys to another value, that key is not set, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. A weaker level or an older version of Pod Security is always replaced. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
                 type: object
                 properties:
                   annotations:
@@ -262,9 +262,10 @@ spec:
                 description: >-
                   What happens to the objects when a namespace leaves the class, or when the
                   class is deleted. `Delete` deletes them. `Orphan` keeps them, and the operator no
-                  longer manages them. Both happen after `optOutDelay`. The annotation
-                  `nsclass.io/on-delete` of an item overrides this for its object. A `PersistentVolumeClaim` is
-                  deleted only if its item has that annotation with the value `Delete`.
+                  longer manages them. Both happen after `optOutDelay`. A namespace that
+                  `namespaceSelector` lets go keeps no grants and copies. The annotation `nsclass.io/on-delete`
+                  of an item overrides this for its object. A `PersistentVolumeClaim` is deleted
+                  only if its item has that annotation with the value `Delete`.
                 type: string
                 default: Delete
                 enum:

@@ -97,7 +97,7 @@ spec:
                 maxItems: 16
                 x-kubernetes-preserve-unknown-fields: true
               exceptions:
-                description: "The objects that the annotations `nsclass.io/except` and `nsclass.io/except-until` of the namespace name. Each entry has `object`, `state` and, if it ends by itself, `until`. A grant of the class has `grantUid`, and `endsGrant` if it goes at the end unless the class still has it. `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace. `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet."
+                description: "The objects that the annotations `nsclass.io/except` and `nsclass.io/except-until` of the namespace name. Each entry has `object`, `state` and, if it ends by itself, `until`. A grant of the class has `grantUid`, and `endsGrant` if it goes at the end unless the class still has it. `dropped` says that no class has it any more. `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace. `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet."
                 x-kubernetes-preserve-unknown-fields: true
               failingSince:
                 description: >-
@@ -117,8 +117,9 @@ spec:
                   Every field that the operator set on the namespace itself or on its service
                   account `default`, or is about to set. Each entry has `kind`, `field`, `key` and
                   `value`. It can also have `pending`, until the value is known to be set; `found`, if
-                  the value was there before and therefore stays; and `onDelete`, `from`, `going`
-                  and `class` as in the inventory.
+                  the value was there before and therefore stays; `earlier`, the labels of Pod
+                  Security that return when the level goes; and `onDelete`, `from`, `going` and
+                  `class` as in the inventory.
                 x-kubernetes-preserve-unknown-fields: true
               inventory:
                 description: >-
@@ -193,6 +194,11 @@ spec:
                 description: The revision of the class that was last applied here.
                 type: string
                 maxLength: 8
+              selected:
+                description: >-
+                  Set if the `namespaceSelector` of a class gave the namespace the class label
+                  that it has, or had last.
+                type: boolean
               switching:
                 description: >-
                   Set while a namespace with the label `nsclass.io/protected` changes its class,

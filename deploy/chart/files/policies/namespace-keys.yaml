@@ -74,6 +74,9 @@ spec:
   # For example ['example.com/unmanaged'].
   - name: scopeLabels
     expression: "[]"
+  # Labels that everybody may remove. With optional/protect-new.yaml, set it to ['nsclass.io/protected'].
+  - name: removableLabels
+    expression: "[]"
   # The keys that the class sets. A new namespace has none.
   - name: keysOfClass
     expression: "oldObject == null ? [] : oldObject.metadata.?annotations[?'nsclass.io/locked-keys'].orValue('').split(',')"
@@ -112,7 +115,7 @@ spec:
     expression: >-
       variables.excess != '' || variables.labels == variables.oldLabels ? [] :
       (variables.labels.filter(k, !(k in variables.oldLabels) || variables.oldLabels[k] != variables.labels[k]) +
-      variables.oldLabels.filter(k, !(k in variables.labels)))
+      variables.oldLabels.filter(k, !(k in variables.labels) && !(k in variables.removableLabels)))
       .filter(k, k != 'nsclass.io/name' &&
       (k.startsWith('nsclass.io/') || k.contains('.nsclass.io/') || k in variables.guardedKeys || k in variables.lockedKeys ||
       (k in variables.scopeLabels && (variables.hasClass || variables.isOfClaims))))

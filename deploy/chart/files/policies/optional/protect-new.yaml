@@ -2,8 +2,9 @@
 # In a new namespace that has a class, no pod is created until the guardrails of the class exist there, or the namespace is a
 # minute old. So no upgrade and no outage of the operator stops a namespace that is in use. The chart installs this by default.
 #
-# The controller sets the label `nsclass.io/protected` only if `controller.markProtected` is true in its configuration. If the
-# operator manages only some namespaces, add its scope to `namespaceSelector`. The Helm chart does both.
+# The controller sets the label `nsclass.io/protected` only if `controller.markProtected` is true in its configuration. Set
+# `controller.markOnlyNew` too, and add the label to `removableLabels` in namespace-keys.yaml, so that tools can remove it. If the
+# operator manages only some namespaces, add its scope to `namespaceSelector`. The Helm chart does all that.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
