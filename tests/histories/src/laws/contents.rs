@@ -64,7 +64,10 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
 /// A ready namespace has one revision: all of it, and nothing of another that does not wait for its turn (C47, C70).
 fn check_whole(reconcile: &Reconcile<'_>) {
     let Reconcile { model, name, after, .. } = reconcile;
-    if after.says("Ready", "True") {
+    if after.says("Ready", "True") && after.bound.is_empty() {
+        // Its binding only waits for the end of an exception (C77).
+        reconcile.law(Law::ReadyIsWhole, true, after.managed.is_empty() && !after.granted_until.is_empty());
+    } else if after.says("Ready", "True") {
         let wanted = model.revision(after.class(), after.revision).and_then(|it| gives(it, name, &after.labels));
         let mut has = after.managed.clone();
         if let Some(wanted) = wanted.as_ref().filter(|_| after.says("RemovalsWaiting", "True")) {
