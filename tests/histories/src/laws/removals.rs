@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use super::{Law, Past, Reconcile};
 use crate::{
-    model::{GRANTS, GUARDRAILS, Item, SIZE, Spec, defines, gives, has_unknown_kind, misnames, parts},
+    model::{CLASS, GRANTS, GUARDRAILS, Item, SIZE, Spec, defines, gives, has_unknown_kind, misnames, parts},
     view::View,
 };
 
@@ -34,7 +34,7 @@ impl Reconcile<'_> {
 
     /// Whether a selector has left it without a class, and that class exists (C51).
     fn is_deselected(&self, past: &Past) -> bool {
-        past.was_selected && self.after.class().is_empty() && self.model.classes.contains_key(&*self.before.bound)
+        past.was_selected && self.after.labels[CLASS].is_null() && self.model.classes.contains_key(&*self.before.bound)
     }
 
     /// Whether it is a copy that the new class has from another source, which is missing (C64).
