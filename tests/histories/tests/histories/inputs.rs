@@ -329,11 +329,9 @@ fn c121_groups_only_leave_under_a_stricter_enum() {
 }
 
 #[test]
-fn c121_a_network_policy_that_another_bad_value_keeps_is_reported() {
+fn c36_c121_a_bad_value_of_a_quota_keeps_no_network_policy() {
     let mut world = World::new();
     world.play(annotate("cpu", "lots"), None);
     world.play(annotate("size", "small"), None);
-    assert!(world.object(Item::Policy).is_some() && world.says("AccessRemains", "NetworkPolicy deny"));
-    world.play(annotate("cpu", "2"), None);
     assert!(world.object(Item::Policy).is_none() && !world.says("AccessRemains", "True"));
 }

@@ -199,18 +199,11 @@ const RARE: &[Row] = &[
     ),
     ("another peer is removed from that policy", "q", &[(&[NO_PARTNER, ONLY_P], "in", "p")]),
     ("a list of peers cannot be read", "q", &[(&[Set("peers", Some(UNREADABLE))], "in", "old p q alert")]),
+    ("`when` of a policy reads a bad value", "all", &[(&[Set("env", Some("Dev"))], "open", "all alert")]),
     (
-        "`when` of a policy reads a bad value, or stops matching while another guardrail fails",
+        "`when` of a policy stops matching while a quota fails, or only tenants' keys are wrong",
         "all",
-        &[
-            (&[Set("env", Some("Dev"))], "open", "all alert"),
-            (&[BAD_CPU, Set("env", Some("prod"))], "open", "all alert"),
-        ],
-    ),
-    (
-        "`when` of a policy stops matching while only tenants' keys are wrong",
-        "all",
-        &[(&[NO_APP, Set("env", Some("prod"))], "open", "")],
+        &[(&[BAD_CPU, Set("env", Some("prod"))], "open", ""), (&[NO_APP, Set("env", Some("prod"))], "open", "")],
     ),
     (
         "`when` of a peer stops matching while only tenants' keys are wrong, or the class cannot be used",
