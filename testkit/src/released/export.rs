@@ -16,7 +16,7 @@ pub const REPOSITORY: &str = "/REPOSITORY";
 pub const CLONES: &str = "/CLONES";
 
 /// The kinds of an export.
-const KINDS: [(&str, &str, &str); 15] = [
+const KINDS: [(&str, &str, &str); 16] = [
     ("", "v1", "Namespace"),
     ("nsclass.io", "v1alpha1", "NamespaceClass"),
     ("", "v1", "ConfigMap"),
@@ -26,6 +26,7 @@ const KINDS: [(&str, &str, &str); 15] = [
     ("rbac.authorization.k8s.io", "v1", "RoleBinding"),
     ("networking.k8s.io", "v1", "NetworkPolicy"),
     ("rbac.authorization.k8s.io", "v1", "ClusterRole"),
+    ("apps", "v1", "Deployment"),
     ("apps", "v1", "ControllerRevision"),
     ("nsclass.io", "v1alpha1", "NamespaceClassBinding"),
     ("nsclass.io", "v1alpha1", "GitProvider"),

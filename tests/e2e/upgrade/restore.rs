@@ -44,6 +44,6 @@ fn shift(value: &mut Value, age: SignedDuration) {
 
 /// The times in a text, as they are written and parsed. Some are stored in messages and annotations, among other words.
 pub(super) fn times_in(text: &str) -> impl Iterator<Item = (&str, Timestamp)> {
-    let words = text.split([' ', '"']).map(|word| word.trim_end_matches(['.', ',']));
+    let words = text.split([' ', '"', '=']).map(|word| word.trim_end_matches(['.', ',']));
     words.filter_map(|word| Some((word, word.parse().ok()?)))
 }

@@ -27,15 +27,17 @@ use serde_json::{Value, json};
 use super::restore::{restore, times_in};
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 40] = [
+const KEPT: [&str; 43] = [
     "/metadata/uid",
     "/metadata/annotations/nsclass.io~1became-latest",
     "/metadata/annotations/nsclass.io~1drift",
+    "/metadata/annotations/nsclass.io~1except-until",
     "/metadata/annotations/nsclass.io~1expired",
     "/metadata/annotations/nsclass.io~1expires-at",
     "/metadata/annotations/nsclass.io~1first-number",
     "/metadata/annotations/nsclass.io~1immutable",
     "/metadata/annotations/nsclass.io~1kept",
+    "/metadata/annotations/nsclass.io~1known-uid",
     "/metadata/annotations/nsclass.io~1restored",
     "/metadata/annotations/nsclass.io~1selected",
     "/metadata/annotations/nsclass.io~1suspend",
@@ -43,6 +45,7 @@ const KEPT: [&str; 40] = [
     "/metadata/annotations/nsclass.io~1undo",
     "/metadata/annotations/nsclass.io~1unfinished",
     "/metadata/labels/nsclass.io~1name",
+    "/metadata/labels/nsclass.io~1protected",
     "/metadata/labels/pod-security.kubernetes.io~1enforce",
     "/data",
     "/imagePullSecrets",
@@ -70,6 +73,20 @@ const KEPT: [&str; 40] = [
     "/status/waitsUntil",
 ];
 
+/// Fields inside the values of [`KEPT`], and of inventories, that only some objects have.
+const INNER_FIELDS: [&str; 10] = [
+    "asksToPrune",
+    "endsGrant",
+    "grantUid",
+    "isFromGitops",
+    "leftOut",
+    "left_out",
+    "reasonBefore",
+    "unproven",
+    r#""found":true"#,
+    r#""mistyped":true"#,
+];
+
 #[tokio::test]
 async fn nothing_that_a_release_stored_is_deleted_or_recreated() -> Result<()> {
     let mut stored = Vec::new();
@@ -80,8 +97,10 @@ async fn nothing_that_a_release_stored_is_deleted_or_recreated() -> Result<()> {
         ensure!(stored.iter().any(|object| object.pointer(field).is_some()), "no export has {field}");
     }
     ensure!(stored.iter().any(|object| condition(object, MISTYPED_KEYS).is_some()), "no export has a mistyped key");
-    let mut records = stored.iter().filter_map(|object| object["data"]["records"].as_str());
-    ensure!(records.any(|text| text.contains("isFromGitops")), "no export has an object of Flux");
+    let text = json!(stored).to_string();
+    for field in INNER_FIELDS {
+        ensure!(text.contains(field), "no export has {field}");
+    }
     Ok(())
 }
 
@@ -237,10 +256,10 @@ async fn snapshot(cp: &ControlPlane) -> Result<BTreeMap<String, Value>> {
     Ok(all)
 }
 
-/// The entries of an inventory that are in another namespace, wait for their role, or have lost elements.
-fn flagged(object: &Value) -> [Vec<[&Value; 2]>; 3] {
+/// For each optional field of an inventory, the names and values of the entries that have it.
+fn flagged(object: &Value) -> [Vec<[&Value; 2]>; 5] {
     let entries = || object["status"]["inventory"].as_array().into_iter().flatten();
-    ["elsewhere", "awaitsRole", "lost"]
+    ["elsewhere", "awaitsRole", "lost", "found", "left_out"]
         .map(|flag| entries().filter_map(|entry| Some([&entry["name"], entry.get(flag)?])).collect())
 }
 

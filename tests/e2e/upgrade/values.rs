@@ -49,7 +49,7 @@ async fn an_upgrade_accepts_the_stored_values_of_the_last_release() -> Result<()
     let release = [name, CHART, "--namespace", namespace, "--no-hooks"];
 
     // A null removes a stored key. If there is no such key, as in an install, Helm stores the null itself.
-    let values = format!("{RELEASES}/a3672c33/values.json");
+    let values = format!("{RELEASES}/14187149/values.json");
     let install = ["install", "--create-namespace", "--values", values.as_str(), "--set", "git=null"];
     helm.run(install.into_iter().chain(release))?.ok()?;
     let before = stored_values(&helm)?;

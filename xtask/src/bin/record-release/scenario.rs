@@ -4,7 +4,7 @@ use std::{fs, path::Path};
 
 use anyhow::{Context, Result, bail, ensure};
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::api::{apps::v1::Deployment, core::v1::ConfigMap};
 use kube::{
     Api, ResourceExt,
     api::{DeleteParams, Patch, PatchParams},
@@ -130,7 +130,82 @@ async fn make_changes(cp: &ControlPlane, cli: &Path) -> Result<()> {
     await_canary(cp).await?;
 
     use_item_settings(cp).await?;
+
+    adopt_equal_objects(cp).await?;
+    use_timed_exception(cp).await?;
+    leave_out_edits(cp).await?;
+    roll_workload_back(cp).await
+}
+
+async fn adopt_equal_objects(cp: &ControlPlane) -> Result<()> {
+    cp.apply_yaml(include_str!("found.yaml")).await?;
+    let join = Patch::Merge(json!({ "metadata": { "labels": { "nsclass.io/name": "imported" } } }));
+    World::new(cp, "record").namespaces().patch("imported", &PatchParams::default(), &join).await?;
+
+    until(cp, BINDING, "imported", |status| status["inventory"][0]["found"] == true).await?;
+    until(cp, CLASS, "imported", |status| is_ready(status) && status["namespaces"]["ready"] == 1).await
+}
+
+/// The class drops a grant during an exception with an end. The entry of another exception is mistyped.
+async fn use_timed_exception(cp: &ControlPlane) -> Result<()> {
+    let world = World::new(cp, "record");
+    let params = PatchParams::default();
+    let annotate = |annotations: Value| Patch::Merge(json!({ "metadata": { "annotations": annotations } }));
+    cp.apply_yaml(include_str!("timed.yaml")).await?;
+    until(cp, BINDING, "timed", is_ready).await?;
+
+    let exceptions = json!({
+        "nsclass.io/except": "ConfigMap/about",
+        "nsclass.io/except-until": "RoleBinding/vendor=2200-01-01T00:00:00Z",
+    });
+    world.namespaces().patch("timed", &params, &annotate(exceptions)).await?;
+    until(cp, BINDING, "timed", |status| has_exception_with(status, "endsGrant")).await?;
+
+    world.namespaces().patch("timed", &params, &annotate(json!({ "nsclass.io/except": "ConfigMap/abuot" }))).await?;
+    until(cp, BINDING, "timed", |status| has_exception_with(status, "mistyped")).await?;
+
+    let about = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" } });
+    world.classes().patch("timed", &params, &Patch::Merge(json!({ "spec": { "resources": [about] } }))).await?;
+    until(cp, CLASS, "timed", |status| is_ready(status) && status["observedGeneration"] == 2).await
+}
+
+/// One canary leaves an edit out, and another one fails with it for a new reason.
+async fn leave_out_edits(cp: &ControlPlane) -> Result<()> {
+    let manifests = include_str!("left_out.yaml");
+    cp.apply_yaml(manifests).await?;
+    until(cp, CLASS, "partial", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
+    until(cp, CLASS, "refailed", |status| status["namespaces"]["ready"] == 1 && status["namespaces"]["failing"] == 1)
+        .await?;
+
+    let edit = Patch::Merge(json!({ "data": { "edition": "team" } }));
+    Api::<ConfigMap>::namespaced(cp.admin(), "partial-1").patch("ignored", &PatchParams::default(), &edit).await?;
+    let edited = manifests.replace("edition: first", "edition: second").replace("{{ .Namespace.Labels.owner }}", "all");
+    cp.apply_yaml(&edited).await?;
+
+    until(cp, BINDING, "partial-1", |status| status["inventory"][0]["left_out"].is_string()).await?;
+    until(cp, BINDING, "partial-1", |status| has_exception_with(status, "leftOut")).await?;
+    until(cp, BINDING, "refailed-1", |status| status["failures"]["items"][0]["reasonBefore"].is_string()).await?;
+    for class in ["partial", "refailed"] {
+        until(cp, CLASS, class, |status| is_true(status, "Stalled")).await?;
+    }
     Ok(())
+}
+
+/// Writes a Deployment as `kubectl rollout undo` does, with a value that must not reach Git.
+async fn roll_workload_back(cp: &ControlPlane) -> Result<()> {
+    cp.apply_yaml(include_str!("workload.yaml")).await?;
+    until(cp, "GitTarget", "workloads", |status| is_ready(status) && status["documents"] == 1).await?;
+
+    let container = json!({ "name": "shop", "env": [{ "name": "PASSWORD", "value": "former" }] });
+    let rollback = Patch::Strategic(json!({ "spec": { "template": { "spec": { "containers": [container] } } } }));
+    let as_kubectl = PatchParams { field_manager: Some("kubectl".into()), ..PatchParams::default() };
+    Api::<Deployment>::namespaced(cp.admin(), "steady").patch("shop", &as_kubectl, &rollback).await?;
+
+    eventually("the rollback is in the agreed state", async || {
+        ensure!(json!(objects(&cp.admin()).await?).to_string().contains("unproven"));
+        Ok(())
+    })
+    .await
 }
 
 /// An edit recreates an immutable object. Then a team changes two objects, which their items do not repair.
@@ -324,6 +399,10 @@ fn is_true(status: &Value, condition: &str) -> bool {
 
 fn has_reason(status: &Value, reason: &str) -> bool {
     status["conditions"].as_array().into_iter().flatten().any(|condition| condition["reason"] == reason)
+}
+
+fn has_exception_with(status: &Value, field: &str) -> bool {
+    status["exceptions"].as_array().into_iter().flatten().any(|exception| exception.get(field).is_some())
 }
 
 /// Waits for the status of an object.
