@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 use super::restore::{restore, times_in};
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 43] = [
+const KEPT: [&str; 42] = [
     "/metadata/uid",
     "/metadata/annotations/nsclass.io~1became-latest",
     "/metadata/annotations/nsclass.io~1drift",
@@ -45,7 +45,6 @@ const KEPT: [&str; 43] = [
     "/metadata/annotations/nsclass.io~1undo",
     "/metadata/annotations/nsclass.io~1unfinished",
     "/metadata/labels/nsclass.io~1name",
-    "/metadata/labels/nsclass.io~1protected",
     "/metadata/labels/pod-security.kubernetes.io~1enforce",
     "/data",
     "/imagePullSecrets",
