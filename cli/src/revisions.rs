@@ -4,40 +4,39 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
 use jiff::Timestamp;
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Api, Client, ResourceExt, api::ListParams};
 use nsclass_reconcile::rollout::latest::BecameLatest;
 use nsclass_shared::{
-    api::Revision,
+    api::{NamespaceClassRevision, Revision},
     names::{FIRST_NUMBER_ANNOTATION, REVISION_LABEL},
 };
 use serde_json::{Value, json};
 
 /// The revisions of a class, the last one at the end.
-pub(crate) async fn revisions(client: &Client, home: &str, class: &str) -> Result<Vec<ControllerRevision>> {
-    let api: Api<ControllerRevision> = Api::namespaced(client.clone(), home);
+pub(crate) async fn revisions(client: &Client, home: &str, class: &str) -> Result<Vec<NamespaceClassRevision>> {
+    let api: Api<NamespaceClassRevision> = Api::namespaced(client.clone(), home);
     let of_class = ListParams::default().labels(&format!("{REVISION_LABEL}={class}"));
     let mut all = api.list(&of_class).await.context("the revisions cannot be listed")?.items;
-    all.sort_by_key(|revision| revision.revision);
+    all.sort_by_key(|revision| revision.spec.number);
     Ok(all)
 }
 
 /// The hash of a revision, which is the end of the object's name.
-pub(crate) fn hash(stored: &ControllerRevision) -> Option<Revision> {
+pub(crate) fn hash(stored: &NamespaceClassRevision) -> Option<Revision> {
     stored.metadata.name.as_ref()?.rsplit('-').next()?.parse().ok()
 }
 
 /// The number that a revision had when it was first stored.
-pub(crate) fn first_number(stored: &ControllerRevision) -> i64 {
+pub(crate) fn first_number(stored: &NamespaceClassRevision) -> i64 {
     let number = stored.annotations().get(FIRST_NUMBER_ANNOTATION).and_then(|number| number.parse().ok());
-    number.unwrap_or(stored.revision)
+    number.unwrap_or(stored.spec.number)
 }
 
 /// When it last became the latest revision. Without a record, that is known only if it was never used again.
-pub(crate) fn latest_since(stored: &ControllerRevision) -> Option<Timestamp> {
+pub(crate) fn latest_since(stored: &NamespaceClassRevision) -> Option<Timestamp> {
     match BecameLatest::of(stored) {
         Some(record) => Some(record.at()),
-        None if first_number(stored) == stored.revision => Some(stored.creation_timestamp()?.0),
+        None if first_number(stored) == stored.spec.number => stored.first_stored_at(),
         None => None,
     }
 }
@@ -45,17 +44,17 @@ pub(crate) fn latest_since(stored: &ControllerRevision) -> Option<Timestamp> {
 /// The last other revision that is known to have come before this one, with its number at that time. A revision that is
 /// used again gets a new number, and remembers only its first one.
 pub(crate) fn last_known_before<'r>(
-    revision: &ControllerRevision,
-    all: &'r [ControllerRevision],
-) -> Option<(i64, &'r ControllerRevision)> {
-    let others = all.iter().filter(|other| other.revision != revision.revision);
-    let uses = others.flat_map(|other| [(first_number(other), other), (other.revision, other)]);
-    uses.filter(|(number, _)| *number < revision.revision).max_by_key(|(number, _)| *number)
+    revision: &NamespaceClassRevision,
+    all: &'r [NamespaceClassRevision],
+) -> Option<(i64, &'r NamespaceClassRevision)> {
+    let others = all.iter().filter(|other| other.spec.number != revision.spec.number);
+    let uses = others.flat_map(|other| [(first_number(other), other), (other.spec.number, other)]);
+    uses.filter(|(number, _)| *number < revision.spec.number).max_by_key(|(number, _)| *number)
 }
 
 /// The specs of a revision, by class.
-pub(crate) fn specs(revision: &ControllerRevision) -> BTreeMap<String, Value> {
-    revision.data.as_ref().and_then(|data| serde_json::from_value(data.0.clone()).ok()).unwrap_or_default()
+pub(crate) fn specs(revision: &NamespaceClassRevision) -> BTreeMap<String, Value> {
+    revision.spec.classes.clone().into_iter().collect()
 }
 
 pub(crate) fn manifest(name: &str, spec: &Value) -> String {

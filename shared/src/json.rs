@@ -14,7 +14,7 @@ use std::borrow::Cow;
 
 use serde_json::{Number, Value};
 
-pub use escapes::{ApplyBody, escaped};
+pub use escapes::ApplyBody;
 pub use map::Map;
 pub use size::Size;
 pub(crate) use size::Sizing;

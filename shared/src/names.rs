@@ -130,9 +130,9 @@ pub const HOME_USAGE_ANNOTATION: &str = "nsclass.io/usage";
 /// for an annotation, and then `label:KEY` if it is a label too.
 pub const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
 
-/// Label on a `ControllerRevision`: the class that it is a revision of.
+/// Label on a `NamespaceClassRevision`: the class that it is a revision of.
 pub const REVISION_LABEL: &str = "nsclass.io/revision-of";
-/// Annotation of the last `ControllerRevision` of a class during a rollout: how far that has come.
+/// Annotation of the last `NamespaceClassRevision` of a class during a rollout: how far that has come.
 pub const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
 /// On a revision that has become the latest one again, and so has got a new number: the number that it had at first.
 pub const FIRST_NUMBER_ANNOTATION: &str = "nsclass.io/first-number";

@@ -3,5 +3,6 @@
 mod names;
 mod refusals;
 mod restore;
+mod revisions;
 mod stored;
 mod values;

@@ -13,10 +13,9 @@ use std::{process::ExitCode, time::Duration};
 
 use anyhow::{Context, Result, bail};
 use clap::{Args as ClapArgs, Subcommand};
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Api, Client, ResourceExt};
 use nsclass_reconcile::rollout::left_scope_note;
-use nsclass_shared::api::{ClassStatus, NamespaceClassBinding};
+use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, NamespaceClassRevision};
 use serde_json::json;
 
 use crate::{
@@ -191,10 +190,10 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
 }
 
 fn find<'r>(
-    all: &'r [ControllerRevision],
+    all: &'r [NamespaceClassRevision],
     Class { name, .. }: &Class,
     named: RevisionName,
-) -> Result<&'r ControllerRevision> {
+) -> Result<&'r NamespaceClassRevision> {
     named
         .find(all)
         .with_context(|| format!("NamespaceClass {name} has no revision {named}; see nsclass rollout history {name}"))
@@ -236,13 +235,13 @@ async fn history(client: &Client, class: &Class, named: Option<RevisionName>, ou
     for undo::Listed { stored: revision, is_finished, is_undo_target } in undo::list(client, class, all, out).await {
         // A restored revision is as new as its number. Programs get a time also if the revision lacks `nsclass.io/became-latest`.
         let since = latest_since(&revision).map(|time| format!("{time:.0}"));
-        let created = since.clone().or(revision.creation_timestamp().map(|time| time.0.to_string()));
+        let created = since.clone().or(revision.first_stored_at().map(|time| time.to_string()));
         let since = since.as_deref().unwrap_or("unknown");
 
         let applied_revisions = bindings.iter().filter_map(|binding| binding.status.as_ref()?.revision);
         let count = applied_revisions.filter(|applied| applied.object_name(&class.name) == revision.name_any()).count();
         let hash = crate::revisions::hash(&revision).map(|hash| hash.to_string()).unwrap_or_default();
-        let number = revision.revision;
+        let number = revision.spec.number;
         let finished = if is_finished { "yes" } else { "no" };
         let mark = if is_undo_target { "   restores this" } else { "" };
         out.line(format!("{number:<10} {hash:<10} {since:<22} {finished:<8} {count:>10}{mark}"))?;

@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, Result};
 use jiff::Timestamp;
-use k8s_openapi::api::{apps::v1::ControllerRevision, core::v1::Namespace};
+use k8s_openapi::api::core::v1::Namespace;
 use kube::{
     Api, Client, ResourceExt,
     api::{ApiResource, DynamicObject, ListParams},
@@ -16,7 +16,7 @@ use kube::{
 use nsclass_reconcile::catalog::{ParsedClass, parse_revision};
 use nsclass_runtime::{ServedKinds, sentence};
 use nsclass_shared::{
-    api::{NamespaceClass, NamespaceClassBinding, Revision},
+    api::{NamespaceClass, NamespaceClassBinding, NamespaceClassRevision, Revision},
     class::{
         CompiledItem, ReadClass,
         copy::{Content, Source, Sources},
@@ -181,27 +181,24 @@ impl Reader {
         home: &str,
         classes: &[&DynamicObject],
     ) -> BTreeMap<String, BTreeMap<Revision, Map<String, Value>>> {
-        let api: Api<ControllerRevision> = Api::namespaced(self.client.clone(), home);
+        let api: Api<NamespaceClassRevision> = Api::namespaced(self.client.clone(), home);
         let classes_behind: BTreeSet<String> =
             classes.iter().filter(|class| is_behind(class)).map(|class| class.name_any()).collect();
-        let specs = |stored: ControllerRevision| {
-            let Value::Object(specs) = stored.data?.0 else { return None };
-            Some((
-                Revision::of_classes(specs.iter().map(|(name, spec)| (name.as_str(), Revision::of_spec(spec)))),
-                specs,
-            ))
+        let specs = |stored: NamespaceClassRevision| {
+            let specs = stored.spec.classes;
+            (Revision::of_classes(specs.iter().map(|(name, spec)| (name.as_str(), Revision::of_spec(spec)))), specs)
         };
 
         let mut by_class = BTreeMap::new();
         for class in classes_behind {
             match api.list(&ListParams::default().labels(&format!("{REVISION_LABEL}={class}"))).await {
-                Ok(list) => drop(by_class.insert(class, list.into_iter().filter_map(specs).collect())),
+                Ok(list) => drop(by_class.insert(class, list.into_iter().map(specs).collect())),
                 Err(error) => {
                     let why = sentence(&error);
                     let note = format!(
                         "all namespaces of NamespaceClass {class} are assumed to have its latest revision, because the earlier ones cannot be read: {why}"
                     );
-                    self.assume(&error, format!("list controllerrevisions in {home}"), note);
+                    self.assume(&error, format!("list namespaceclassrevisions in {home}"), note);
                 }
             }
         }

@@ -27,7 +27,9 @@ use nsclass_reconcile::{
 };
 use nsclass_runtime::{Unscoped, WATCH_SECONDS, follow_watch, sentence, watch_own};
 use nsclass_shared::{
-    api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, conditions, get_condition},
+    api::{
+        ClassStatus, NamespaceClass, NamespaceClassBinding, NamespaceClassRevision, Revision, conditions, get_condition,
+    },
     backoff::random,
     mutex::lock,
     names,
@@ -98,7 +100,7 @@ impl From<kube::Error> for NotWritten {
 /// Reconciles classes until shutdown.
 ///
 /// # Errors
-/// The watch of the revisions ended, which it never should.
+/// A watch of the revisions ended, which it never should.
 pub(crate) async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
     let memory = ClassMemory::default();
     let retry_later = |name: &str| context.class_queue.add_at(name, Instant::now() + memory.next_backoff(name));
@@ -110,7 +112,9 @@ pub(crate) async fn work(context: Arc<Context>, shutdown: CancellationToken) -> 
     let run_worker =
         |_| worker::work(&context.class_queue, &context.metrics.panics, &shutdown, &handle_in_span, &retry_later);
     let workers = join_all((0..WORKERS).map(run_worker)).map(Ok);
-    tokio::try_join!(workers, watch_revisions(&context, &memory, shutdown.clone())).map(drop)
+    let revisions = watch_revisions(&context, &memory, shutdown.clone());
+    let old_revisions = watch_old_revisions(&context, shutdown.clone());
+    tokio::try_join!(workers, revisions, old_revisions).map(drop)
 }
 
 /// Reconciles a class, and enqueues it again if that fails.
@@ -163,11 +167,11 @@ async fn report_failure(context: &Context, name: &str, write: Write, error: &kub
 /// Has the revisions of a class checked again when one of them is deleted, or may have been (class.md C71).
 async fn watch_revisions(context: &Context, memory: &ClassMemory, shutdown: CancellationToken) -> anyhow::Result<()> {
     let namespace = context.settings().config.operator_namespace.clone();
-    let api: Api<PartialObjectMeta<ControllerRevision>> =
+    let api: Api<PartialObjectMeta<NamespaceClassRevision>> =
         Unscoped::OwnNamespace.api(context.client.clone(), &namespace);
     let stream = watch_own(api, watcher::Config::default().labels(names::REVISION_LABEL).timeout(WATCH_SECONDS));
 
-    follow_watch("ControllerRevision", stream, &context.metrics.watch_errors, shutdown, |event| {
+    follow_watch("NamespaceClassRevision", stream, &context.metrics.watch_errors, shutdown, |event| {
         let classes_to_check = match event {
             Event::Delete(revision) => revision.labels().get(names::REVISION_LABEL).cloned().into_iter().collect(),
             Event::InitDone => lock(&memory.revisions).keys().cloned().collect(),
@@ -181,12 +185,37 @@ async fn watch_revisions(context: &Context, memory: &ClassMemory, shutdown: Canc
     .await
 }
 
+/// Has each revision of the old kind moved, also that of a deleted class, and one that is restored later (class.md C71).
+async fn watch_old_revisions(context: &Context, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let namespace = context.settings().config.operator_namespace.clone();
+    let api: Api<PartialObjectMeta<ControllerRevision>> =
+        Unscoped::OwnNamespace.api(context.client.clone(), &namespace);
+    let stream = watch_own(api, watcher::Config::default().labels(names::REVISION_LABEL).timeout(WATCH_SECONDS));
+
+    follow_watch("ControllerRevision", stream, &context.metrics.watch_errors, shutdown, |event| {
+        if let Event::Apply(revision) | Event::InitApply(revision) = event
+            && let Some(class) = revision.labels().get(names::REVISION_LABEL)
+        {
+            context.classes.revisions.note_old(class);
+            context.class_queue.add(class);
+        }
+    })
+    .await
+}
+
+async fn move_old_revisions(context: &Context, class: &str) -> Result<(), NotWritten> {
+    let namespace = &context.settings().config.operator_namespace;
+    let moved = context.classes.revisions.move_old(namespace, class).await;
+    moved.map_err(|error| NotWritten { write: Write::Revision, error })
+}
+
 async fn reconcile(context: &Context, memory: &ClassMemory, name: &str) -> Result<(), NotWritten> {
     if !context.guard.may_write() {
         // This replica no longer leads. The next leader reconciles every class.
         return Ok(());
     }
     let Some(class) = context.classes.get(name) else {
+        move_old_revisions(context, name).await?;
         context.classes.forget(name);
         context.classes.revisions.forget(name);
         memory.forget(name);
@@ -225,6 +254,8 @@ async fn reconcile(context: &Context, memory: &ClassMemory, name: &str) -> Resul
     if !class_exists || change == FinalizerChange::Protect {
         return Ok(());
     }
+
+    move_old_revisions(context, name).await?;
 
     let kinds = classes::kinds_of(pass.last(), &context.kinds).await?;
     let history = if pass.needs_checkpoint() {

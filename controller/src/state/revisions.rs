@@ -1,21 +1,22 @@
-//! Stores the revisions of classes as `ControllerRevision`s in the operator's namespace (class.md C71).
+//! Stores the revisions of classes as `NamespaceClassRevision`s in the operator's namespace (class.md C71).
 //!
 //! A revision has the specs of the class and of all classes that it includes. It has no owner reference, so that a
 //! class that is created again finds its history. The leader caches those that are in use, and stores them again if
 //! they are deleted.
 //!
-//! A [`Revision`] is the hash of these specs. The field `revision` of a `ControllerRevision` is its **number**, which
-//! orders the history. A revision that becomes the latest again gets a new number.
+//! A [`Revision`] is the hash of these specs. Its **number** orders the history. A revision that becomes the latest
+//! again gets a new number.
+
+mod old_kind;
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
     sync::{Arc, Mutex, OnceLock},
 };
 
-use k8s_openapi::{api::apps::v1::ControllerRevision, apimachinery::pkg::runtime::RawExtension};
 use kube::{
     Api, Client, ResourceExt,
-    api::{ListParams, Patch, PatchParams, PostParams, Request},
+    api::{ListParams, Patch, PatchParams, PostParams},
 };
 use nsclass_reconcile::{
     catalog::{Parts, parse_revision},
@@ -24,9 +25,8 @@ use nsclass_reconcile::{
 };
 use nsclass_runtime::{GetIfExists, Unscoped, deletion};
 use nsclass_shared::{
-    api::Revision,
+    api::{NamespaceClassRevision, Revision, RevisionSpec},
     class::copy::Source,
-    json::escaped,
     mutex::lock,
     names::{FIELD_MANAGER, FIRST_NUMBER_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
 };
@@ -40,6 +40,8 @@ pub struct Revisions {
     client: Client,
     /// The revisions that were read or written and are in use, by class.
     cache: Mutex<HashMap<String, HashMap<Revision, Arc<CachedRevision>>>>,
+    /// The classes that are known to have no revision of the old kind.
+    moved: Mutex<HashSet<String>>,
 }
 
 struct CachedRevision {
@@ -50,7 +52,7 @@ struct CachedRevision {
 impl Revisions {
     /// Reads and writes with this client.
     pub(crate) fn new(client: Client) -> Self {
-        Self { client, cache: Mutex::default() }
+        Self { client, cache: Mutex::default(), moved: Mutex::default() }
     }
 
     /// A revision of a class, or `None` if somebody deleted it.
@@ -65,9 +67,11 @@ impl Revisions {
     ) -> Result<Option<Arc<Parts>>, kube::Error> {
         let mut cached = self.cached(class, revision);
         if cached.is_none() {
-            let found = self.api(namespace).get_if_exists(&revision.object_name(class)).await?;
-            if let Some(Value::Object(specs)) = found.and_then(|found| found.data).map(|data| data.0) {
-                cached = Some(self.add_to_cache(class, revision, specs));
+            let name = revision.object_name(class);
+            // In this order, one of the two reads finds a revision that is being moved.
+            let old = self.get_old(namespace, &name).await?;
+            if let Some(found) = self.api(namespace).get_if_exists(&name).await?.or(old) {
+                cached = Some(self.add_to_cache(class, revision, found.spec.classes));
             }
         }
         Ok(cached.map(|cached| cached.parts.get_or_init(|| parse_revision(&cached.specs).into()).clone()))
@@ -128,7 +132,7 @@ impl Revisions {
             });
             if !changes.is_empty() {
                 let patch = json!({ "metadata": { "annotations": changes } });
-                self.amend(namespace, &revision.object_name(class), patch).await?;
+                api.patch_metadata(&revision.object_name(class), &params(), &Patch::Merge(patch)).await?;
             }
         }
         Ok(())
@@ -150,29 +154,30 @@ impl Revisions {
         let api = self.api(namespace);
         let name = revision.object_name(class);
         let mut stored = api.list(&of_class(class)).await?.items;
-        stored.sort_by_key(|other| other.revision);
-        let highest_number = stored.last().map_or(0, |latest| latest.revision);
+        stored.sort_by_key(|other| other.spec.number);
+        let highest_number = stored.last().map_or(0, |latest| latest.spec.number);
 
         let mut annotations =
             wanted.map(|wanted| first_annotations(wanted, revision, highest_number + 1)).unwrap_or_default();
         match stored.iter().find(|other| other.name_any() == name) {
-            Some(found) if found.revision == highest_number => {}
+            Some(found) if found.spec.number == highest_number => {}
             // An earlier revision is the last one again.
             Some(found) => {
                 let first_number =
-                    found.annotations().get(FIRST_NUMBER_ANNOTATION).cloned().unwrap_or(found.revision.to_string());
+                    found.annotations().get(FIRST_NUMBER_ANNOTATION).cloned().unwrap_or(found.spec.number.to_string());
                 annotations.insert(FIRST_NUMBER_ANNOTATION.to_owned(), first_number);
-                let metadata = json!({ "annotations": annotations });
-                self.amend(namespace, &name, json!({ "metadata": metadata, "revision": highest_number + 1 })).await?;
+                let patch =
+                    json!({ "metadata": { "annotations": annotations }, "spec": { "number": highest_number + 1 } });
+                api.patch_metadata(&name, &params(), &Patch::Merge(patch)).await?;
             }
             None => {
-                let mut new = ControllerRevision { revision: highest_number + 1, ..ControllerRevision::default() };
-                new.metadata.name = Some(name.clone());
+                let classes = specs.clone().into_iter().collect();
+                let spec = RevisionSpec { number: highest_number + 1, classes, first_stored_at: None };
+                let mut new = NamespaceClassRevision::new(&name, spec);
                 let labels = [(REVISION_LABEL, class), (MANAGED_BY_LABEL, "nsclass")];
                 new.metadata.labels = Some(labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
                 new.metadata.annotations = Some(annotations);
-                new.data = Some(RawExtension(json!(specs)));
-                self.create(namespace, &new).await?;
+                api.create(&PostParams::default(), &new).await?;
             }
         }
         self.add_to_cache(class, revision, specs.clone().into_iter().collect());
@@ -186,36 +191,6 @@ impl Revisions {
             }
         }
         Ok(())
-    }
-
-    /// Creates a revision, with the same JSON escapes as the API server's encoder. For a patch, the API server encodes
-    /// the immutable `data` again and compares the bytes, so other escapes would make every patch fail.
-    async fn create(&self, namespace: &str, revision: &ControllerRevision) -> Result<(), kube::Error> {
-        let text = serde_json::to_string(revision).map_err(kube::Error::SerdeError)?;
-        let body = escaped(&text, |letter| matches!(letter, '&' | '<' | '>' | '\u{2028}' | '\u{2029}'));
-        let request = Request::new(self.api(namespace).resource_url()).create(&PostParams::default(), body.into());
-        self.client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
-    }
-
-    /// Patches a revision. A revision that was stored without the escapes of [`Self::create`] cannot be patched, so it
-    /// is deleted and created again.
-    ///
-    /// If the process stops in between, the latest revision can be stored again from the class. The revision before
-    /// it is not at risk, because it was already patched during its own rollout.
-    async fn amend(&self, namespace: &str, name: &str, patch: Value) -> Result<(), kube::Error> {
-        let api = self.api(namespace);
-        let patch = Patch::Merge(patch);
-        match api.patch_metadata(name, &params(), &patch).await {
-            Err(kube::Error::Api(status)) if status.code == 422 && status.message.contains("field is immutable") => {}
-            answer => return answer.map(drop),
-        }
-
-        let mut replacement = api.get(name).await?;
-        api.delete(name, &deletion::of_own_object()).await?;
-        replacement.metadata.resource_version = None;
-        replacement.metadata.uid = None;
-        self.create(namespace, &replacement).await?;
-        api.patch_metadata(name, &params(), &patch).await.map(drop)
     }
 
     /// The classes of which a revision in use copies this object.
@@ -232,6 +207,7 @@ impl Revisions {
     /// Drops what is cached of a deleted class.
     pub(crate) fn forget(&self, class: &str) {
         lock(&self.cache).remove(class);
+        lock(&self.moved).remove(class);
     }
 
     fn cached(&self, class: &str, revision: Revision) -> Option<Arc<CachedRevision>> {
@@ -243,7 +219,7 @@ impl Revisions {
         lock(&self.cache).entry(class.to_owned()).or_default().entry(revision).or_insert_with(new).clone()
     }
 
-    fn api(&self, namespace: &str) -> Api<ControllerRevision> {
+    fn api(&self, namespace: &str) -> Api<NamespaceClassRevision> {
         Unscoped::OwnNamespace.api(self.client.clone(), namespace)
     }
 }

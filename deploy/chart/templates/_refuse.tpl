@@ -123,7 +123,7 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- end -}}
 {{- /* Check for the parts that another installation must have. */ -}}
 {{- if not .Values.crds.enabled -}}
-{{- range $name := list "namespaceclasses.nsclass.io" "namespaceclassbindings.nsclass.io" "gitproviders.nsclass.io" "gittargets.nsclass.io" "watchrules.nsclass.io" "clusterwatchrules.nsclass.io" -}}
+{{- range $name := list "namespaceclasses.nsclass.io" "namespaceclassbindings.nsclass.io" "namespaceclassrevisions.nsclass.io" "gitproviders.nsclass.io" "gittargets.nsclass.io" "watchrules.nsclass.io" "clusterwatchrules.nsclass.io" -}}
 {{- if not (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $name) -}}
 {{- fail (printf "crds: enabled is false and the cluster has no CustomResourceDefinition %s; set it to true, or apply deploy/crds first" $name) -}}
 {{- end -}}

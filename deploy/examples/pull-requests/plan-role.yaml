@@ -32,7 +32,7 @@ metadata:
   namespace: nsclass-system
 rules:
   - { apiGroups: [""], resources: [configmaps], verbs: [list] }
-  - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list] }
+  - { apiGroups: [nsclass.io], resources: [namespaceclassrevisions], verbs: [list] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -7,12 +7,13 @@ use kube::CustomResourceExt;
 use serde_json::json;
 
 use super::{
-    ClusterWatchRule, GitProvider, GitTarget, NamespaceClaim, NamespaceClassBinding, WatchRule, class::NamespaceClass,
+    ClusterWatchRule, GitProvider, GitTarget, NamespaceClaim, NamespaceClassBinding, NamespaceClassRevision, WatchRule,
+    class::NamespaceClass,
 };
 
 /// All definitions, in the order in which they are installed.
 pub fn crds() -> Vec<CustomResourceDefinition> {
-    [namespace_class_crd(), namespace_class_binding_crd()]
+    [namespace_class_crd(), namespace_class_binding_crd(), polished(NamespaceClassRevision::crd())]
         .into_iter()
         .chain(writeback_crds())
         .chain([polished(NamespaceClaim::crd())])

@@ -136,7 +136,7 @@ impl Revision {
         Self(u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]))
     }
 
-    /// The name of the `ControllerRevision` for this revision of a class.
+    /// The name of the `NamespaceClassRevision` for this revision of a class.
     pub fn object_name(self, class: &str) -> String {
         format!("{class}-{self}")
     }

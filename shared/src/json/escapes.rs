@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer, ser::Error};
 use serde_json::{Value, value::RawValue};
 
 /// JSON with these characters escaped. They must be such that it can have them only inside of strings.
-pub fn escaped(json: &str, is_special: impl Fn(char) -> bool) -> String {
+fn escaped(json: &str, is_special: impl Fn(char) -> bool) -> String {
     let mut text = String::with_capacity(json.len());
     for letter in json.chars() {
         // invariant: a string takes every write.

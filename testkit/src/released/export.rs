@@ -16,7 +16,7 @@ pub const REPOSITORY: &str = "/REPOSITORY";
 pub const CLONES: &str = "/CLONES";
 
 /// The kinds of an export.
-const KINDS: [(&str, &str, &str); 16] = [
+const KINDS: [(&str, &str, &str); 17] = [
     ("", "v1", "Namespace"),
     ("nsclass.io", "v1alpha1", "NamespaceClass"),
     ("", "v1", "ConfigMap"),
@@ -29,6 +29,7 @@ const KINDS: [(&str, &str, &str); 16] = [
     ("apps", "v1", "Deployment"),
     ("apps", "v1", "ControllerRevision"),
     ("nsclass.io", "v1alpha1", "NamespaceClassBinding"),
+    ("nsclass.io", "v1alpha1", "NamespaceClassRevision"),
     ("nsclass.io", "v1alpha1", "GitProvider"),
     ("nsclass.io", "v1alpha1", "GitTarget"),
     ("nsclass.io", "v1alpha1", "WatchRule"),

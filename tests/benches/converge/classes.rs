@@ -47,7 +47,7 @@ pub(crate) async fn measure(fleet: &mut Fleet) -> Result<()> {
     // The check for a restored etcd lists one class, however many there are.
     let of_classes = requests.filter(|it| match it.resource.split('.').next() {
         Some("namespaceclasses") => !it.name.is_empty(),
-        resource => resource == Some("controllerrevisions") && it.verb != "watch",
+        resource => matches!(resource, Some("namespaceclassrevisions" | "controllerrevisions")) && it.verb != "watch",
     });
     figure("class_rest_requests", of_classes.len(), "requests");
     Ok(())

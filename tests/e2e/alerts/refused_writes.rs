@@ -26,7 +26,7 @@ const WRITES: [(&str, &str, &str); 4] = [
     ("lease", "leases", "NsclassNoLeader"),
     ("binding", "namespaceclassbindings", "NsclassWritesFailing"),
     ("status", "namespaceclasses/status", "NsclassWritesFailing"),
-    ("revision", "controllerrevisions", "NsclassWritesFailing"),
+    ("revision", "namespaceclassrevisions", "NsclassWritesFailing"),
 ];
 
 #[tokio::test]

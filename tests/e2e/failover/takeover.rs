@@ -71,7 +71,7 @@ impl Crowd<'_> {
         let mut counts: BTreeMap<Subject, usize> = BTreeMap::new();
         for replica in replicas {
             // Events, the status of classes and their revisions do not count.
-            let ignored = ["namespaceclasses.nsclass.io", "controllerrevisions.apps", EVENTS];
+            let ignored = ["namespaceclasses.nsclass.io", "namespaceclassrevisions.nsclass.io", EVENTS];
             let writes = replica.writes(&requests).filter(|r| !ignored.contains(&r.resource.as_str()));
             for (subject, count) in writes.counts() {
                 *counts.entry(Subject { user: String::new(), ..subject }).or_default() += count;

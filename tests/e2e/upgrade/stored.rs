@@ -11,7 +11,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::conditions::MISTYPED_KEYS,
-    names::{AGREED_STATE_LABEL, RESTORED_ANNOTATION},
+    names::{AGREED_STATE_LABEL, RESTORED_ANNOTATION, REVISION_LABEL},
 };
 use nsclass_testkit::{
     ControlPlane, Identity, Operator, OperatorOptions, Program, ScratchDir, eventually,
@@ -113,7 +113,9 @@ async fn upgrade(release: &Path) -> Result<Vec<Value>> {
     let mut export: Export = serde_json::from_str(&text.replace(REPOSITORY, &origin.path().to_string_lossy()))?;
     add_retired_conditions(&mut export);
     restore(&cp, &export).await?;
-    let (before, mark) = (snapshot(&cp).await?, cp.audit().mark().await?);
+    let (old_revisions, before): (BTreeMap<_, _>, BTreeMap<_, _>) =
+        snapshot(&cp).await?.into_iter().partition(|(_, object)| is_revision_of_old_kind(object));
+    let mark = cp.audit().mark().await?;
     if export.objects.iter().any(|object| object.labels().contains_key(AGREED_STATE_LABEL)) {
         // Without the stored state, a change during the upgrade would be a conflict and not reach Git.
         set_level(&cp, "debug").await?;
@@ -126,6 +128,7 @@ async fn upgrade(release: &Path) -> Result<Vec<Value>> {
     ensure!(origin.files()? == files, "the folder has changed: {:?}", origin.files()?);
     // The status of a class follows its bindings a few seconds later.
     eventually("everything is as ready as before", async || ensure_as_ready(&before, &snapshot(&cp).await?)).await?;
+    eventually("the revisions are moved", async || ensure_moved(&old_revisions, &snapshot(&cp).await?)).await?;
     ensure_undone_only_once(&cp, &before).await?;
     operator.program().terminate().await?;
 
@@ -147,9 +150,33 @@ async fn upgrade(release: &Path) -> Result<Vec<Value>> {
     for (name, object) in after.iter().filter(|(name, _)| !before.contains_key(*name)) {
         ensure!(object["metadata"]["namespace"] == "nsclass-system", "{name} was created");
     }
+    ensure_moved(&old_revisions, &after)?;
+    let is_moved = |name: &str| old_revisions.contains_key(&format!("ControllerRevision nsclass-system/{name}"));
     let deletes = cp.audit().since(mark).await?.verb("delete");
+    let deletes = deletes.filter(|request| request.resource != "controllerrevisions.apps" || !is_moved(&request.name));
     ensure!(deletes.is_empty(), "{deletes:?}");
-    Ok(before.into_values().collect())
+    Ok(before.into_values().chain(old_revisions.into_values()).collect())
+}
+
+fn is_revision_of_old_kind(object: &Value) -> bool {
+    object["kind"] == "ControllerRevision" && object["metadata"]["labels"][REVISION_LABEL].is_string()
+}
+
+/// Each revision has its own kind now, with the same content, time and annotations (class.md C71).
+fn ensure_moved(old_revisions: &BTreeMap<String, Value>, after: &BTreeMap<String, Value>) -> Result<()> {
+    for (name, old) in old_revisions {
+        ensure!(!after.contains_key(name), "{name} still exists");
+        let new_name = name.replacen("ControllerRevision", "NamespaceClassRevision", 1);
+        let new = after.get(&new_name).with_context(|| format!("{name} was lost"))?;
+
+        let first_stored_at = &old["metadata"]["creationTimestamp"];
+        let spec = json!({ "number": old["revision"], "classes": old["data"], "firstStoredAt": first_stored_at });
+        ensure!(new["spec"] == spec, "{name} has changed:\n{old}\n{new}");
+        for (key, value) in old["metadata"]["annotations"].as_object().into_iter().flatten() {
+            ensure!(new["metadata"]["annotations"][key] == *value, "{key} of {name} has changed:\n{old}\n{new}");
+        }
+    }
+    Ok(())
 }
 
 /// The marks of the release's undo stop a second undo, which would bring the edit back or go further back.

@@ -47,7 +47,7 @@ pub enum Event {
         from_backup: bool,
         with_binding: bool,
     },
-    /// The `ControllerRevision`s of a class are deleted.
+    /// The `NamespaceClassRevision`s of a class are deleted.
     LoseRevisions(&'static str),
     LoseStatus(&'static str),
     /// Everything is restored into an empty cluster, without bindings and without the status of classes.

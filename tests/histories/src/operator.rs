@@ -7,10 +7,7 @@ use std::{
 };
 
 use jiff::Timestamp;
-use k8s_openapi::{
-    api::apps::v1::ControllerRevision,
-    apimachinery::pkg::{apis::meta::v1::Time, runtime::RawExtension},
-};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{
     ResourceExt,
     core::{ApiResource, DynamicObject},
@@ -27,7 +24,7 @@ use nsclass_reconcile::{
     rollout::history::RolloutHistory,
 };
 use nsclass_shared::{
-    api::{Host, NamespaceClass, NamespaceClassBinding, Revision},
+    api::{Host, NamespaceClass, NamespaceClassBinding, NamespaceClassRevision, Revision, RevisionSpec},
     class::{
         copy::{Content, Source, Sources},
         selection::Selecting,
@@ -66,7 +63,7 @@ pub struct Operator {
     pub classes: Classes,
     pub revisions: BTreeMap<String, BTreeMap<Revision, ParsedClass>>,
     /// The revisions of each class as the API server has them, the latest at the end.
-    pub history: BTreeMap<String, Vec<Arc<ControllerRevision>>>,
+    pub history: BTreeMap<String, Vec<Arc<NamespaceClassRevision>>>,
     pub servers: BTreeMap<&'static str, Server>,
     /// The namespaces whose objects have the condition `Ready=False`, and since when.
     pub unhealthy: BTreeMap<&'static str, Timestamp>,
@@ -319,33 +316,32 @@ impl Operator {
 
 /// Makes the revision with this name the latest one.
 fn store_revision(
-    history: &mut Vec<Arc<ControllerRevision>>,
+    history: &mut Vec<Arc<NamespaceClassRevision>>,
     name: String,
     pass: &ClassPass<'_>,
     kept: &KeptRevisions,
     now: Timestamp,
 ) {
-    let number = history.last().map_or(1, |last| last.revision + 1);
-    let mut revision = ControllerRevision::default();
+    let number = history.last().map_or(1, |last| last.spec.number + 1);
+    let mut revision = NamespaceClassRevision::new(&name, RevisionSpec::default());
     match history.iter().position(|stored| stored.name_any() == name) {
         Some(place) if place + 1 == history.len() => return,
         Some(place) => {
             revision = Arc::unwrap_or_clone(history.remove(place));
-            let first_number = revision.revision.to_string();
+            let first_number = revision.spec.number.to_string();
             revision.annotations_mut().entry(FIRST_NUMBER_ANNOTATION.to_owned()).or_insert(first_number);
         }
         None => {
-            revision.metadata.name = Some(name);
             revision.metadata.creation_timestamp = Some(Time(now));
-            revision.data = Some(RawExtension(json!(pass.specs())));
+            revision.spec.classes = pass.specs().into_iter().collect();
         }
     }
-    revision.revision = number;
+    revision.spec.number = number;
     revision.annotations_mut().extend(kept.became_latest.as_ref().map(|record| record.annotation(number)));
     history.push(revision.into());
 }
 
-fn annotate(history: &mut [Arc<ControllerRevision>], class: &str, kept: &KeptRevisions) {
+fn annotate(history: &mut [Arc<NamespaceClassRevision>], class: &str, kept: &KeptRevisions) {
     for revision in kept.unfinished.iter().chain(&kept.last) {
         let name = revision.object_name(class);
         let Some(stored) = history.iter_mut().rfind(|stored| stored.name_any() == name) else { continue };

@@ -3,15 +3,14 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Context, Result};
-use k8s_openapi::{
-    api::apps::v1::ControllerRevision, apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition,
-};
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{
     Api,
     api::{DeleteParams, DynamicObject, ListParams, Patch, PatchParams},
 };
-use nsclass_shared::names::{
-    ALLOW_REMOVALS_ANNOTATION, CLASS_LABEL, REVISION_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
+use nsclass_shared::{
+    api::NamespaceClassRevision,
+    names::{ALLOW_REMOVALS_ANNOTATION, CLASS_LABEL, REVISION_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION},
 };
 use serde_json::{Value, json};
 
@@ -185,7 +184,7 @@ impl<'a> Stage<'a> {
     }
 
     async fn lose_revisions(&self, number: usize) -> Result<()> {
-        let revisions: Api<ControllerRevision> = Api::namespaced(self.world.client(), OPERATOR_NAMESPACE);
+        let revisions: Api<NamespaceClassRevision> = Api::namespaced(self.world.client(), OPERATOR_NAMESPACE);
         let of_class =
             ListParams::default().labels(&format!("{REVISION_LABEL}={}", self.world.name(&class_name(number))));
         revisions.delete_collection(&DeleteParams::default(), &of_class).await?;

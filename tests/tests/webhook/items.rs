@@ -152,7 +152,7 @@ async fn a19_custom_kinds_and_other_versions_only_get_a_warning() -> Result<()> 
 #[tokio::test]
 async fn a19_nothing_is_refused_while_the_schemas_cannot_be_read() -> Result<()> {
     let (cp, files) = (ControlPlane::exclusive().await?, ServingFiles::new()?);
-    let (own, revisions) = (Config::default().own_objects(""), for_kinds("apps", &["controllerrevisions"]));
+    let (own, revisions) = (Config::default().own_objects(""), for_kinds("nsclass.io", &["namespaceclassrevisions"]));
     let identity = cp.service_account("default", "webhook").await?;
     cp.apply_yaml(&manifests(&[Grant::Webhook], &own, ["default", "webhook"], &[revisions])).await?;
     let webhook = Webhook::start_unready_as(&cp, &files, "", &identity).await?;

@@ -1,6 +1,6 @@
 //! Watches the stored revisions of classes and keeps a hash of each item.
 //!
-//! A **revision** is a version of a class that the controller has saved in a `ControllerRevision`. An **item** is an
+//! A **revision** is a version of a class that the controller has saved in a `NamespaceClassRevision`. An **item** is an
 //! entry of `spec.resources`. No check refuses an item that a revision has, so that users can always
 //! restore a revision.
 
@@ -13,7 +13,6 @@ use std::{
 };
 
 use futures::StreamExt;
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{
     Api, Client, ResourceExt,
     core::ApiResource,
@@ -21,6 +20,7 @@ use kube::{
 };
 use nsclass_runtime::{TextObject, Unscoped, WATCH_SECONDS, sentence, watch_in_pages};
 use nsclass_shared::{
+    api::NamespaceClassRevision,
     class::{CompiledItem, ReadClass},
     json::Json,
     mutex::lock,
@@ -83,7 +83,7 @@ impl StoredRevisions {
         shutdown: CancellationToken,
     ) -> anyhow::Result<()> {
         let api: Api<TextObject> =
-            Unscoped::OwnNamespace.api_with(client, &namespace, &ApiResource::erase::<ControllerRevision>(&()));
+            Unscoped::OwnNamespace.api_with(client, &namespace, &ApiResource::erase::<NamespaceClassRevision>(&()));
         let config = watcher::Config::default().labels(REVISION_LABEL).timeout(WATCH_SECONDS).page_size(PAGE_SIZE);
         let mut events = pin!(watch_in_pages(api, config).take_until(shutdown.cancelled()));
         let mut relist = Hashes::new();
@@ -123,16 +123,16 @@ impl StoredRevisions {
         let why = sentence(error);
         let previous_failure = lock(&self.0).failure.replace(why.clone());
         if previous_failure.is_none() {
-            tracing::warn!(kind = "ControllerRevision", why, "watch failed; restarting it");
+            tracing::warn!(kind = "NamespaceClassRevision", why, "watch failed; restarting it");
         }
     }
 }
 
-/// The hashes of all items in a revision. The revision's `data` maps class names to specs.
+/// The hashes of all items in a revision. Its `spec.classes` maps class names to specs.
 fn item_hashes(revision: &TextObject) -> Vec<u64> {
-    let data = revision.fields().unwrap_or_default().get("data").copied();
-    let specs: BTreeMap<String, &RawValue> =
-        data.and_then(|data| serde_json::from_str(data.get()).ok()).unwrap_or_default();
+    let spec = revision.fields().unwrap_or_default().get("spec").copied();
+    let classes = spec.and_then(|spec| fields_of(spec).remove("classes"));
+    let specs = classes.map(fields_of).unwrap_or_default();
 
     let mut hashes = Vec::new();
     for (name, spec) in specs {
@@ -141,6 +141,11 @@ fn item_hashes(revision: &TextObject) -> Vec<u64> {
         }
     }
     hashes
+}
+
+/// The fields of a JSON object, without parsing their values. Any other value has none.
+fn fields_of(object: &RawValue) -> BTreeMap<String, &RawValue> {
+    serde_json::from_str(object.get()).unwrap_or_default()
 }
 
 /// Hashes an item together with the name of its class. A collision only turns a refusal into a warning.

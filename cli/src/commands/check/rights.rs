@@ -146,8 +146,8 @@ impl Subject<'_> {
             .unwrap_or_else(|| [operator_namespace.clone(), "nsclass-webhook".to_owned()]);
         let own = config.own_objects(&format!("nsclass-{}", config.instance));
         let revisions = PolicyRule {
-            api_groups: Some(vec!["apps".to_owned()]),
-            resources: Some(vec!["controllerrevisions".to_owned()]),
+            api_groups: Some(vec!["nsclass.io".to_owned()]),
+            resources: Some(vec!["namespaceclassrevisions".to_owned()]),
             verbs: vec!["list".to_owned(), "watch".to_owned()],
             ..PolicyRule::default()
         };

@@ -2,9 +2,11 @@
 
 use std::fmt;
 
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{ResourceExt, api::DynamicObject};
-use nsclass_shared::{api::Revision, names::TAKEN_BACK_ANNOTATION};
+use nsclass_shared::{
+    api::{NamespaceClassRevision, Revision},
+    names::TAKEN_BACK_ANNOTATION,
+};
 
 use crate::revisions::{first_number, hash};
 
@@ -22,9 +24,9 @@ impl RevisionName {
         named.ok_or("expected a number, or a hash of eight characters, as nsclass rollout history lists them")
     }
 
-    pub(super) fn find(self, all: &[ControllerRevision]) -> Option<&ControllerRevision> {
+    pub(super) fn find(self, all: &[NamespaceClassRevision]) -> Option<&NamespaceClassRevision> {
         all.iter().find(|stored| match self {
-            Self::Number(number) => stored.revision == number,
+            Self::Number(number) => stored.spec.number == number,
             Self::Hash(wanted) => hash(stored) == Some(wanted),
         })
     }
@@ -40,34 +42,35 @@ impl fmt::Display for RevisionName {
 }
 
 /// Both names for people, such as `3 (5f0c91ab)`.
-pub(crate) fn title(stored: &ControllerRevision) -> String {
-    format!("{}{}", stored.revision, hash(stored).map(|hash| format!(" ({hash})")).unwrap_or_default())
+pub(crate) fn title(stored: &NamespaceClassRevision) -> String {
+    format!("{}{}", stored.spec.number, hash(stored).map(|hash| format!(" ({hash})")).unwrap_or_default())
 }
 
 /// Whether the class has gone back to an older revision since it last had this one. The controller may not have stored
 /// `current` as the latest one yet.
 pub(super) fn was_taken_back(
-    revision: &ControllerRevision,
-    all: &[ControllerRevision],
+    revision: &NamespaceClassRevision,
+    all: &[NamespaceClassRevision],
     current: Option<Revision>,
 ) -> bool {
-    let mut later =
-        all.iter().filter(|other| other.revision > revision.revision || (current.is_some() && hash(other) == current));
+    let mut later = all
+        .iter()
+        .filter(|other| other.spec.number > revision.spec.number || (current.is_some() && hash(other) == current));
     later.any(|other| first_number(other) < first_number(revision))
 }
 
 /// The value of `nsclass.io/taken-back` for an undo that restores `target`. The history alone is not enough: it lacks
 /// the undo if the class is edited before a controller has stored it. A revision that comes back gets a new number, and
 /// so is no longer listed.
-pub(super) fn list_taken_back(target: &ControllerRevision, all: &[ControllerRevision]) -> String {
-    let others = all.iter().filter(|stored| stored.revision != target.revision);
+pub(super) fn list_taken_back(target: &NamespaceClassRevision, all: &[NamespaceClassRevision]) -> String {
+    let others = all.iter().filter(|stored| stored.spec.number != target.spec.number);
     let taken_back = others.filter(|stored| was_taken_back(stored, all, hash(target)));
     taken_back.filter_map(taken_back_entry).collect::<Vec<_>>().join(", ")
 }
 
 /// One entry of `nsclass.io/taken-back`, such as `3 (5f0c91ab)`. This format is stored, so it must not change.
-fn taken_back_entry(stored: &ControllerRevision) -> Option<String> {
-    Some(format!("{} ({})", stored.revision, hash(stored)?))
+fn taken_back_entry(stored: &NamespaceClassRevision) -> Option<String> {
+    Some(format!("{} ({})", stored.spec.number, hash(stored)?))
 }
 
 fn parse_taken_back_entry(entry: &str) -> Option<(i64, Revision)> {
@@ -76,16 +79,16 @@ fn parse_taken_back_entry(entry: &str) -> Option<(i64, Revision)> {
 }
 
 /// Whether the last undo that changed this class has listed the revision as taken back.
-pub(super) fn is_listed_as_taken_back(revision: &ControllerRevision, class: &DynamicObject) -> bool {
-    listed_number(revision, class) == Some(revision.revision)
+pub(super) fn is_listed_as_taken_back(revision: &NamespaceClassRevision, class: &DynamicObject) -> bool {
+    listed_number(revision, class) == Some(revision.spec.number)
 }
 
 /// The number under which that undo has listed the revision, also if the revision has come back since.
-pub(super) fn listed_number(revision: &ControllerRevision, class: &DynamicObject) -> Option<i64> {
+pub(super) fn listed_number(revision: &NamespaceClassRevision, class: &DynamicObject) -> Option<i64> {
     let entries = class.annotations().get(TAKEN_BACK_ANNOTATION)?.split(", ");
     let (number, _) = entries.filter_map(parse_taken_back_entry).find(|(_, listed)| hash(revision) == Some(*listed))?;
     // A class that was copied from another cluster has the numbers of that cluster.
-    (first_number(revision)..=revision.revision).contains(&number).then_some(number)
+    (first_number(revision)..=revision.spec.number).contains(&number).then_some(number)
 }
 
 #[cfg(test)]
@@ -96,13 +99,16 @@ mod tests {
     use super::*;
 
     /// The revisions that the controller stores for these versions of a class, by their hashes.
-    fn history(versions: &[u8]) -> Vec<ControllerRevision> {
+    fn history(versions: &[u8]) -> Vec<NamespaceClassRevision> {
         let stored = |version: &u8| {
             let numbers = || (1..).zip(versions).filter(|(_, other)| *other == version).map(|(number, _)| number);
             let first = (numbers().count() > 1)
                 .then(|| json!({ FIRST_NUMBER_ANNOTATION: numbers().min().unwrap_or(0).to_string() }));
             let metadata = json!({ "name": format!("std-{version:08}"), "annotations": first });
-            serde_json::from_value(json!({ "metadata": metadata, "revision": numbers().max() })).unwrap()
+            serde_json::from_value(
+                json!({ "metadata": metadata, "spec": { "number": numbers().max(), "classes": {} } }),
+            )
+            .unwrap()
         };
         versions.iter().map(stored).collect()
     }
@@ -133,7 +139,7 @@ mod tests {
 
     #[test]
     fn c74_an_undo_lists_what_it_takes_back_until_that_comes_back() {
-        let find = |all: &[ControllerRevision], version: u8| {
+        let find = |all: &[NamespaceClassRevision], version: u8| {
             RevisionName::parse(&format!("{version:08}")).unwrap().find(all).unwrap().clone()
         };
         for (before, target, later, expected) in [

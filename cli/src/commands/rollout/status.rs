@@ -3,11 +3,10 @@
 use std::{process::ExitCode, time::Duration};
 
 use anyhow::{Context, Result};
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::Client;
 use nsclass_reconcile::{catalog::Catalog, class::refused_write, rollout::promote_command};
 use nsclass_runtime::sentence;
-use nsclass_shared::api::{ClassStatus, NamespaceCounts, Revision};
+use nsclass_shared::api::{ClassStatus, NamespaceClassRevision, NamespaceCounts, Revision};
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
@@ -124,11 +123,11 @@ fn or_warn<T: Default>(result: Result<T>, out: &Output) -> T {
 }
 
 impl Printed {
-    fn print_revision(&mut self, hash: Revision, history: &[ControllerRevision], out: &mut Output) -> Result<()> {
+    fn print_revision(&mut self, hash: Revision, history: &[NamespaceClassRevision], out: &mut Output) -> Result<()> {
         let stored = RevisionName::Hash(hash).find(history);
         out.line(format!("Revision {}", stored.map_or_else(|| hash.to_string(), title)))?;
         self.revision = Some(hash);
-        self.revision_number = stored.map(|stored| stored.revision);
+        self.revision_number = stored.map(|stored| stored.spec.number);
         Ok(())
     }
 

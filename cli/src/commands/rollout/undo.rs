@@ -20,7 +20,6 @@ mod write;
 use std::process::ExitCode;
 
 use anyhow::{Result, anyhow};
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::Client;
 use nsclass_reconcile::catalog::Catalog;
 use nsclass_runtime::sentence;
@@ -29,6 +28,7 @@ use super::{Class, revision::RevisionName};
 use crate::output::{Output, Style};
 use facts::Facts;
 use history::History;
+use nsclass_shared::api::NamespaceClassRevision;
 
 pub(super) async fn run(
     client: &Client,
@@ -50,7 +50,7 @@ pub(super) async fn run(
 
 /// A revision as `nsclass rollout history` lists it.
 pub(super) struct Listed {
-    pub(super) stored: ControllerRevision,
+    pub(super) stored: NamespaceClassRevision,
     pub(super) is_finished: bool,
     /// Whether an undo without `--to-revision` would restore it now.
     pub(super) is_undo_target: bool,
@@ -58,7 +58,12 @@ pub(super) struct Listed {
 
 /// The revisions of a class with the states that an undo goes by. If the class was deleted or cannot be read, these
 /// states come from the `stored` revisions alone, and no undo is possible.
-pub(super) async fn list(client: &Client, class: &Class, stored: Vec<ControllerRevision>, out: &Output) -> Vec<Listed> {
+pub(super) async fn list(
+    client: &Client,
+    class: &Class,
+    stored: Vec<NamespaceClassRevision>,
+    out: &Output,
+) -> Vec<Listed> {
     let facts = Facts::read(client, class).await.unwrap_or_else(|error| {
         out.complain(Style::Warning, "warning", &format!("no revision is marked for an undo: {}", sentence(&*error)));
         Facts { name: class.name.clone(), revisions: [(class.name.clone(), stored)].into(), ..Facts::default() }
@@ -69,14 +74,16 @@ pub(super) async fn list(client: &Client, class: &Class, stored: Vec<ControllerR
 fn listed(facts: &Facts) -> Vec<Listed> {
     let histories = History::of_all(facts);
     let target = match decide::decide(facts, &histories, None) {
-        Ok(undo) if facts.classes.get(&facts.name).is_some() && !undo.changes.is_empty() => Some(undo.target.revision),
+        Ok(undo) if facts.classes.get(&facts.name).is_some() && !undo.changes.is_empty() => {
+            Some(undo.target.spec.number)
+        }
         _ => None,
     };
     let history = &histories[&*facts.name];
-    let with_state = |stored: &ControllerRevision| Listed {
+    let with_state = |stored: &NamespaceClassRevision| Listed {
         stored: stored.clone(),
         is_finished: history.is_finished(stored),
-        is_undo_target: target == Some(stored.revision),
+        is_undo_target: target == Some(stored.spec.number),
     };
     history.stored.iter().map(with_state).collect()
 }

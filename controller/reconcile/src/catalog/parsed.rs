@@ -107,7 +107,7 @@ impl ParsedClass {
     }
 }
 
-/// Parses the data of a `ControllerRevision`.
+/// Parses the classes of a `NamespaceClassRevision`.
 pub fn parse_revision(specs: &Map<String, Value>) -> Parts {
     specs.iter().map(|(class, spec)| (class.clone(), ParsedClass::of(class, 0, spec))).collect()
 }

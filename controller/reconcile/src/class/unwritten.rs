@@ -12,7 +12,7 @@ use crate::object::Refusal;
 
 /// How the sentences about a refused write begin. The status has no field for it, so [`refused_write`] looks for these.
 const ABOUT_BINDING: &str = "the NamespaceClassBinding of ";
-const ABOUT_REVISION: &str = "a ControllerRevision of this class cannot be written";
+const ABOUT_REVISION: &str = "a NamespaceClassRevision of this class cannot be written";
 
 /// What a class of this generation says about a binding or a revision that cannot be written.
 pub fn refused_write(status: &ClassStatus, generation: Option<i64>) -> Option<&str> {

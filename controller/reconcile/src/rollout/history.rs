@@ -2,10 +2,9 @@
 //!
 //! The result is a [`Standing`]: what the lost status would have said about the rollout.
 
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::{Revision, Rollout, RolloutProgress},
+    api::{NamespaceClassRevision, Revision, Rollout, RolloutProgress},
     names::{CHECKPOINT_ANNOTATION, FIRST_NUMBER_ANNOTATION, UNFINISHED_ANNOTATION},
 };
 
@@ -27,7 +26,7 @@ struct Entry {
 
 impl RolloutHistory {
     /// Reads the revisions of one class, in any order.
-    pub fn of<'r>(stored: impl IntoIterator<Item = &'r ControllerRevision>) -> Self {
+    pub fn of<'r>(stored: impl IntoIterator<Item = &'r NamespaceClassRevision>) -> Self {
         let mut entries: Vec<Entry> = stored.into_iter().filter_map(Entry::of).collect();
         entries.sort_by_key(|entry| entry.number);
         Self(entries)
@@ -91,13 +90,13 @@ fn reach_no_further_namespace(
 }
 
 impl Entry {
-    fn of(stored: &ControllerRevision) -> Option<Self> {
+    fn of(stored: &NamespaceClassRevision) -> Option<Self> {
         let annotations = stored.annotations();
         let first_number = annotations.get(FIRST_NUMBER_ANNOTATION).and_then(|text| text.parse().ok());
         Some(Self {
             revision: stored.name_any().rsplit('-').next()?.parse().ok()?,
-            number: stored.revision,
-            first_number: first_number.unwrap_or(stored.revision),
+            number: stored.spec.number,
+            first_number: first_number.unwrap_or(stored.spec.number),
             is_finished: !annotations.contains_key(UNFINISHED_ANNOTATION),
             checkpoint: annotations.get(CHECKPOINT_ANNOTATION).and_then(|text| serde_json::from_str(text).ok()),
         })

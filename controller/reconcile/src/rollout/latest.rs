@@ -6,9 +6,11 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt;
-use nsclass_shared::{api::Revision, names::BECAME_LATEST_ANNOTATION};
+use nsclass_shared::{
+    api::{NamespaceClassRevision, Revision},
+    names::BECAME_LATEST_ANNOTATION,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -34,9 +36,9 @@ impl BecameLatest {
     }
 
     /// The record of a revision, if it was made for the number that the revision has now.
-    pub fn of(revision: &ControllerRevision) -> Option<Self> {
+    pub fn of(revision: &NamespaceClassRevision) -> Option<Self> {
         let stored: Annotation = serde_json::from_str(revision.annotations().get(BECAME_LATEST_ANNOTATION)?).ok()?;
-        (stored.number == revision.revision).then_some(stored.record)
+        (stored.number == revision.spec.number).then_some(stored.record)
     }
 
     /// The key and the value of the annotation, for a revision that gets this number.

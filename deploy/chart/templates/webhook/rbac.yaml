@@ -33,7 +33,7 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 rules:
-- { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
+- { apiGroups: [nsclass.io], resources: [namespaceclassrevisions], verbs: [list, watch] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -203,8 +203,9 @@ impl Grant {
             Self::ControllerNamespace => vec![
                 rule(LEASE_GROUP, &["leases"], &["create"]),
                 named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&lease]),
-                // The revisions of classes, and the agreed states of write-back.
-                rule("apps", &["controllerrevisions"], &["get", "list", "watch", "create", "patch", "delete"]),
+                rule(GROUP, &["namespaceclassrevisions"], &["get", "list", "watch", "create", "patch", "delete"]),
+                // The agreed states of write-back, and the revisions that are yet to be moved (class.md C71).
+                rule("apps", &["controllerrevisions"], &["get", "list", "watch", "create", "delete"]),
             ],
             Self::ControllerCertificates => vec![
                 rule("", &["secrets"], &["create"]),

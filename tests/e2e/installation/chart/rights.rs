@@ -26,7 +26,7 @@ use crate::installation::chart::{installed::helm, stage::Rendered};
 const KINDS: &str = "rbac.kinds=[{\"apiGroups\":[\"\"],\"resources\":[\"configmaps\"]},{\"apiGroups\":[\"networking.k8s.io\"],\"resources\":[\"networkpolicies\"]},{\"apiGroups\":[\"rbac.authorization.k8s.io\"],\"resources\":[\"clusterroles\"]}]";
 
 /// Permissions that this test does not use, and why they are granted.
-const UNUSED_HERE: [(&str, &str); 18] = [
+const UNUSED_HERE: [(&str, &str); 21] = [
     ("delete leases.coordination.k8s.io", "some clusters require it to change the owners of the Lease"),
     ("create configmaps", "the first usage report, a minute after the election"),
     ("update configmaps", "every later usage report"),
@@ -34,9 +34,12 @@ const UNUSED_HERE: [(&str, &str); 18] = [
     ("manage namespaceclassbindings.nsclass.io", "checked by policies; no request"),
     ("get namespaceclassbindings.nsclass.io", "after a conflict"),
     ("create leases.coordination.k8s.io", "after the chart's Lease was deleted"),
-    ("get controllerrevisions.apps", "a class whose edits reach its namespaces in steps"),
-    ("patch controllerrevisions.apps", "a class that is as it was before"),
-    ("delete controllerrevisions.apps", "the eleventh revision of a class"),
+    ("get namespaceclassrevisions.nsclass.io", "a class whose edits reach its namespaces in steps"),
+    ("patch namespaceclassrevisions.nsclass.io", "a class that is as it was before"),
+    ("delete namespaceclassrevisions.nsclass.io", "the eleventh revision of a class"),
+    ("create controllerrevisions.apps", "the agreed states of write-back"),
+    ("get controllerrevisions.apps", "a revision that was not moved yet"),
+    ("delete controllerrevisions.apps", "a revision that an earlier version has stored"),
     ("patch events.events.k8s.io", "an event that repeats for minutes"),
     ("update secrets", "when a certificate is renewed"),
     ("get namespaces", "webhook: an object in a namespace that is not in the cache yet; release: a conflict"),

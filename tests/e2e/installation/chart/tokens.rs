@@ -49,7 +49,7 @@ const ROWS: &[Row] = &[
             "patch namespaceclasses.nsclass.io",
             "update namespaceclassbindings.nsclass.io",
             "patch namespaces",
-            "create,delete controllerrevisions.apps home",
+            "create,delete namespaceclassrevisions.nsclass.io home",
             "create configmaps home",
         ],
         may_not: &[
@@ -112,6 +112,7 @@ const ROWS: &[Row] = &[
             "create serviceaccounts/token home",
             "create pods home",
             "update,patch,deletecollection controllerrevisions.apps home",
+            "get,list,create,patch,delete namespaceclassrevisions.nsclass.io home",
             "update,patch,delete leases.coordination.k8s.io home nsclass-controller-default",
         ],
     },
@@ -123,14 +124,14 @@ const ROWS: &[Row] = &[
             "list namespaces",
             "list clusterroles.rbac.authorization.k8s.io",
             "list namespaceclasses.nsclass.io",
-            "list controllerrevisions.apps home",
+            "list namespaceclassrevisions.nsclass.io home",
             "create subjectaccessreviews.authorization.k8s.io",
         ],
         may_not: &[
             "patch namespaces",
             "patch namespaceclasses.nsclass.io",
             "get secrets home nsclass-webhook-ca",
-            "create controllerrevisions.apps home",
+            "create namespaceclassrevisions.nsclass.io home",
         ],
     },
     Row {

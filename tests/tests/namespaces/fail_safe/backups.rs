@@ -73,7 +73,7 @@ async fn c44_c71_c72_a_restore_keeps_what_tenants_wrote_and_a_halt_outlives_its_
     for (group, version, kind) in [
         ("", "v1", "Namespace"),
         ("", "v1", "ConfigMap"),
-        ("apps", "v1", "ControllerRevision"),
+        ("nsclass.io", "v1alpha1", "NamespaceClassRevision"),
         ("nsclass.io", "v1alpha1", "NamespaceClassBinding"),
         ("nsclass.io", "v1alpha1", "NamespaceClass"),
     ] {

@@ -120,7 +120,7 @@ async fn author(cp: &ControlPlane, world: &World, class: &str) -> Result<PathBuf
             "apiGroups": ["nsclass.io"], "resources": ["namespaceclasses"], "verbs": ["update"],
             "resourceNames": [world.name(class)],
         },
-        { "apiGroups": ["apps"], "resources": ["controllerrevisions"], "verbs": ["list"] },
+        { "apiGroups": ["nsclass.io"], "resources": ["namespaceclassrevisions"], "verbs": ["list"] },
         { "apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"], "verbs": ["delete"] },
     ]);
     let (version, metadata) = (format!("{rbac}/v1"), json!({ "name": user }));

@@ -51,5 +51,5 @@ async fn c80_a_plan_compares_with_the_revision_that_each_namespace_has() -> Resu
         .start()
         .await?;
     ensure!(plan.wait(GENEROUS).await?.code() == Some(1), "{}", plan.stderr()?);
-    says(&plan.stdout()?, &["2 namespaces", "assumed to have its latest revision", "controllerrevisions"])
+    says(&plan.stdout()?, &["2 namespaces", "assumed to have its latest revision", "namespaceclassrevisions"])
 }

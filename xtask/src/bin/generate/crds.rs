@@ -28,6 +28,7 @@ mod tests {
             [
                 "namespaceclasses.nsclass.io.yaml",
                 "namespaceclassbindings.nsclass.io.yaml",
+                "namespaceclassrevisions.nsclass.io.yaml",
                 "gitproviders.nsclass.io.yaml",
                 "gittargets.nsclass.io.yaml",
                 "watchrules.nsclass.io.yaml",

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt;
 use maud::{Markup, html};
 use nsclass_runtime::sentence;
+use nsclass_shared::api::NamespaceClassRevision;
 use serde_json::Value;
 use similar::TextDiff;
 
@@ -22,8 +22,8 @@ use crate::{
 
 /// The stored revisions of a class, and those of the classes that include it.
 pub(in super::super) struct Revisions {
-    pub(in super::super) own: Vec<ControllerRevision>,
-    pub(in super::super) including: Vec<ControllerRevision>,
+    pub(in super::super) own: Vec<NamespaceClassRevision>,
+    pub(in super::super) including: Vec<NamespaceClassRevision>,
 }
 
 /// The specs of each revision by class, by the name of its object.
@@ -33,7 +33,7 @@ type Specs = BTreeMap<String, BTreeMap<String, Value>>;
 struct History<'a> {
     view: &'a View<'a>,
     class: &'a str,
-    own: &'a [ControllerRevision],
+    own: &'a [NamespaceClassRevision],
     specs: Specs,
     /// The same without what fills a Secret.
     shown: Specs,
@@ -59,8 +59,8 @@ pub(in super::super) fn history(view: &View<'_>, name: &str, revisions: &Result<
 }
 
 /// A revision is named by its hash, as in the status of a class and on the page of a namespace.
-fn title(revision: &ControllerRevision) -> String {
-    hash(revision).map_or_else(|| revision.revision.to_string(), |hash| hash.to_string())
+fn title(revision: &NamespaceClassRevision) -> String {
+    hash(revision).map_or_else(|| revision.spec.number.to_string(), |hash| hash.to_string())
 }
 
 impl<'a> History<'a> {
@@ -71,8 +71,8 @@ impl<'a> History<'a> {
         Self { view, class, own, specs, shown }
     }
 
-    fn entry(&self, revision: &ControllerRevision, is_last: bool) -> Markup {
-        let number = revision.revision;
+    fn entry(&self, revision: &NamespaceClassRevision, is_last: bool) -> Markup {
+        let number = revision.spec.number;
         let undo =
             format!("nsclass rollout undo {} --to-revision {}", crate::escape::shell(self.class), title(revision));
         html! {
@@ -99,7 +99,7 @@ impl<'a> History<'a> {
     }
 
     /// How many namespaces have this revision, also as a part of the revision of a class that includes it.
-    fn count_namespaces(&self, revision: &ControllerRevision) -> usize {
+    fn count_namespaces(&self, revision: &NamespaceClassRevision) -> usize {
         let parts = &self.specs[&revision.name_any()];
         let has_parts =
             |specs: &BTreeMap<String, Value>| parts.iter().all(|(class, spec)| specs.get(class) == Some(spec));
@@ -110,7 +110,7 @@ impl<'a> History<'a> {
     }
 
     /// The lines that differ, with those around them.
-    fn difference(&self, before: &ControllerRevision, after: &ControllerRevision) -> Markup {
+    fn difference(&self, before: &NamespaceClassRevision, after: &NamespaceClassRevision) -> Markup {
         let [before, after] = [before, after].map(|revision| {
             let specs = self.shown[&revision.name_any()].iter();
             specs.map(|(name, spec)| manifest(name, spec)).collect::<Vec<_>>().join("---\n")

@@ -5,10 +5,9 @@
 
 use std::sync::Arc;
 
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject};
 use nsclass_reconcile::catalog::Catalog;
-use nsclass_shared::api::{NamespaceClass, Revision};
+use nsclass_shared::api::{NamespaceClass, NamespaceClassRevision, Revision};
 use serde_json::Value;
 
 use super::{
@@ -31,12 +30,12 @@ pub(super) const SELECTOR: &str = "namespaceSelector";
 /// What an undo does.
 pub(super) struct Undo<'a> {
     /// The revision to restore.
-    pub(super) target: &'a ControllerRevision,
+    pub(super) target: &'a NamespaceClassRevision,
     pub(super) changes: Vec<ClassChange>,
     /// The classes of the target that stay as they are, because they were no longer included.
     pub(super) left_alone: Vec<String>,
     /// The unfinished revisions between the target and the last edit.
-    pub(super) skipped: Vec<&'a ControllerRevision>,
+    pub(super) skipped: Vec<&'a NamespaceClassRevision>,
     /// The revisions that namespaces can lose, the latest first.
     pub(super) undone: Vec<Specs>,
     /// The value of `nsclass.io/taken-back`.
@@ -105,9 +104,9 @@ pub(super) fn decide<'a>(
 }
 
 /// The last finished revision before the edit, or the revision to which an undo has returned since then.
-fn before_last_edit<'a>(history: &History<'a>) -> Option<&'a ControllerRevision> {
+fn before_last_edit<'a>(history: &History<'a>) -> Option<&'a NamespaceClassRevision> {
     let finished = history.finished_before_edit();
-    let restored = history.restored_after(finished.map_or(0, |finished| finished.revision));
+    let restored = history.restored_after(finished.map_or(0, |finished| finished.spec.number));
     restored.filter(|restored| history.is_finished(restored)).or(finished)
 }
 
@@ -115,7 +114,7 @@ fn before_last_edit<'a>(history: &History<'a>) -> Option<&'a ControllerRevision>
 fn restore<'a>(
     facts: &'a Facts,
     histories: &Histories<'a>,
-    target: &'a ControllerRevision,
+    target: &'a NamespaceClassRevision,
     named: Option<RevisionName>,
 ) -> Result<Undo<'a>, Refusal<'a>> {
     let history = &histories[&*facts.name];
@@ -140,7 +139,7 @@ fn restore<'a>(
     let mut undone = Vec::new();
     let mut skipped = Vec::new();
     for revision in history.stored {
-        let is_later = revision.revision > target.revision;
+        let is_later = revision.spec.number > target.spec.number;
         // Namespaces that an earlier undo has not reached still have the revision that it took back.
         if is_later || (hash(revision) == history.before_rollout() && history.is_taken_back(revision)) {
             undone.insert(0, specs(revision));
@@ -158,7 +157,7 @@ fn restore<'a>(
 fn list_all_taken_back(
     facts: &Facts,
     histories: &Histories<'_>,
-    target: &ControllerRevision,
+    target: &NamespaceClassRevision,
     changes: &[ClassChange],
     after: &RelatedClasses,
 ) -> String {
@@ -233,7 +232,7 @@ fn refuse_half_a_change<'a>(facts: &Facts, history: &History<'a>, undo: &Undo<'a
     }
     let choice = |target| Choice { target, classes: facts.edited_since(target) };
     match history.before_last_apply() {
-        Some(before) if before.revision < undo.target.revision => {
+        Some(before) if before.spec.number < undo.target.spec.number => {
             Err(Refusal::HalfAChange { all: choice(before), last: choice(undo.target) })
         }
         _ => Ok(()),
@@ -263,7 +262,7 @@ fn may_have_adopted(facts: &Facts, class: &str, history: &History<'_>, undo: &Un
         history.find(next)
     };
     let restored = target.map_or_else(|| undo.after.specs(class).into_iter().collect(), specs);
-    let since_target = history.stored.iter().filter(|revision| revision.revision > target.map_or(0, first_number));
+    let since_target = history.stored.iter().filter(|revision| revision.spec.number > target.map_or(0, first_number));
     let mut undone = since_target.flat_map(specs).chain(facts.classes.specs(class));
     undone.any(|(class, spec)| spec["adoption"] == "Adopt" && !contains_spec(&restored, &class, &spec))
 }
@@ -305,7 +304,7 @@ impl<'a> Undo<'a> {
     }
 
     /// The last finished revision of an including class that has the restored specs.
-    pub(super) fn last_finished_with_it(&self, history: &History<'a>) -> Option<&'a ControllerRevision> {
+    pub(super) fn last_finished_with_it(&self, history: &History<'a>) -> Option<&'a NamespaceClassRevision> {
         history.stored.iter().rfind(|revision| {
             let parts = specs(revision);
             let is_restored = |change: &ClassChange| contains_spec(&parts, &change.name, change.spec());
@@ -315,7 +314,7 @@ impl<'a> Undo<'a> {
     }
 
     /// The stored revision that the undo gives to a class, unless the class has it already.
-    fn next_revision(&self, class: &str, history: &History<'a>) -> Option<&'a ControllerRevision> {
+    fn next_revision(&self, class: &str, history: &History<'a>) -> Option<&'a NamespaceClassRevision> {
         let next = self.after.revision(class);
         if next == history.current { None } else { history.find(next) }
     }

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, ensure};
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{Client, ResourceExt};
 use nsclass_reconcile::catalog::{Catalog, spec_of_revision};
 use nsclass_runtime::sentence;
+use nsclass_shared::api::NamespaceClassRevision;
 use serde_json::Value;
 
 use crate::{
@@ -28,7 +28,7 @@ pub(super) struct Facts {
     /// The classes that the user may read. Those that the undo can change have their field managers.
     pub(super) classes: RelatedClasses,
     /// The revisions of each class that the undo can concern, the latest at the end.
-    pub(super) revisions: BTreeMap<String, Vec<ControllerRevision>>,
+    pub(super) revisions: BTreeMap<String, Vec<NamespaceClassRevision>>,
     /// The classes that a revision has and that the user may not read, each with the answer of the API server.
     pub(super) forbidden: BTreeMap<String, String>,
     /// Why the classes cannot be listed. The undo works without that right.
@@ -82,7 +82,7 @@ impl Facts {
     }
 
     /// The classes that no longer have the spec which they had in this revision.
-    pub(super) fn edited_since(&self, revision: &ControllerRevision) -> Vec<String> {
+    pub(super) fn edited_since(&self, revision: &NamespaceClassRevision) -> Vec<String> {
         specs(revision).into_iter().filter(|(name, spec)| !self.has_spec(name, spec)).map(|(name, _)| name).collect()
     }
 }

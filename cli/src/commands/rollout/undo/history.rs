@@ -22,7 +22,6 @@ use std::{
 };
 
 use jiff::SignedDuration;
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_reconcile::{
     catalog::Catalog,
@@ -32,7 +31,7 @@ use nsclass_reconcile::{
     },
 };
 use nsclass_shared::{
-    api::{ClassStatus, Revision},
+    api::{ClassStatus, NamespaceClassRevision, Revision},
     names::UNFINISHED_ANNOTATION,
 };
 use serde_json::Value;
@@ -60,7 +59,7 @@ struct RevisionState {
 pub(super) struct History<'a> {
     facts: &'a Facts,
     /// Its revisions, the latest at the end.
-    pub(super) stored: &'a [ControllerRevision],
+    pub(super) stored: &'a [NamespaceClassRevision],
     /// The class as it is. That revision is not stored if the class is not accepted, or not yet.
     pub(super) current: Revision,
     status: ClassStatus,
@@ -74,14 +73,14 @@ pub(super) struct History<'a> {
 struct PastUndo<'a> {
     changed: Arc<DynamicObject>,
     /// `None` if that revision is no longer stored.
-    restored: Option<&'a ControllerRevision>,
+    restored: Option<&'a NamespaceClassRevision>,
     /// The latest revision that the undo has taken back, with its number at that time.
-    last_undone: Option<(i64, &'a ControllerRevision)>,
+    last_undone: Option<(i64, &'a NamespaceClassRevision)>,
 }
 
 impl<'a> PastUndo<'a> {
     /// `None` if the marks name none of these revisions. They are then those of the undo of another class.
-    fn of(changed: Arc<DynamicObject>, stored: &'a [ControllerRevision]) -> Option<Self> {
+    fn of(changed: Arc<DynamicObject>, stored: &'a [NamespaceClassRevision]) -> Option<Self> {
         let restored = RevisionName::Hash(restored_revision(&changed)?).find(stored);
         let undone = stored.iter().filter_map(|revision| Some((listed_number(revision, &changed)?, revision)));
         let last_undone = undone.max_by_key(|(number, _)| *number);
@@ -100,7 +99,7 @@ impl<'a> History<'a> {
         facts.revisions.iter().map(|(class, stored)| (class.as_str(), Self::of(facts, class, stored))).collect()
     }
 
-    fn of(facts: &'a Facts, class: &str, stored: &'a [ControllerRevision]) -> Self {
+    fn of(facts: &'a Facts, class: &str, stored: &'a [NamespaceClassRevision]) -> Self {
         let mut history = Self {
             facts,
             stored,
@@ -109,11 +108,11 @@ impl<'a> History<'a> {
             undos: facts.classes.all().into_iter().filter_map(|changed| PastUndo::of(changed, stored)).collect(),
             states: BTreeMap::new(),
         };
-        history.states = stored.iter().map(|revision| (revision.revision, history.read_state(revision))).collect();
+        history.states = stored.iter().map(|revision| (revision.spec.number, history.read_state(revision))).collect();
         history
     }
 
-    fn read_state(&self, revision: &ControllerRevision) -> RevisionState {
+    fn read_state(&self, revision: &NamespaceClassRevision) -> RevisionState {
         // An undo lifts the pace only for a finished revision.
         let was_finished_at_undo =
             self.undos_to(revision).any(|undo| undo.has_lifted_pace() || self.has_finished_earlier(revision));
@@ -125,7 +124,7 @@ impl<'a> History<'a> {
     }
 
     /// The revision that last reached all namespaces.
-    pub(super) fn completed(&self) -> Option<&'a ControllerRevision> {
+    pub(super) fn completed(&self) -> Option<&'a NamespaceClassRevision> {
         self.find(self.before_rollout().or(self.status.revision)?)
     }
 
@@ -140,7 +139,7 @@ impl<'a> History<'a> {
 
     /// The fields outside of revisions that were different when this revision last became the latest one. None are known
     /// without its record. `spec` is that of the class now.
-    pub(super) fn fields_edited_since(revision: &ControllerRevision, spec: &Value) -> Vec<&'static str> {
+    pub(super) fn fields_edited_since(revision: &NamespaceClassRevision, spec: &Value) -> Vec<&'static str> {
         BecameLatest::of(revision).map(|record| record.edited_fields(spec)).unwrap_or_default()
     }
 
@@ -148,7 +147,7 @@ impl<'a> History<'a> {
         self.is_last_edit_stored() && self.status.rollout.is_none()
     }
 
-    pub(super) fn find(&self, revision: Revision) -> Option<&'a ControllerRevision> {
+    pub(super) fn find(&self, revision: Revision) -> Option<&'a NamespaceClassRevision> {
         RevisionName::Hash(revision).find(self.stored)
     }
 
@@ -158,7 +157,7 @@ impl<'a> History<'a> {
     }
 
     /// Whether the rollout that is going returns to a finished revision which is older than this one.
-    pub(super) fn is_rolling_back_from(&self, revision: &ControllerRevision) -> bool {
+    pub(super) fn is_rolling_back_from(&self, revision: &NamespaceClassRevision) -> bool {
         let Some(current) = self.find(self.current) else { return false };
         let was_finished = self.is_finished(current) || self.has_finished_earlier(current);
         was_finished
@@ -172,13 +171,13 @@ impl<'a> History<'a> {
     }
 
     /// The last revision before the edit that reached all namespaces. See [`Self::restored_after`] for an undo that did not.
-    pub(super) fn finished_before_edit(&self) -> Option<&'a ControllerRevision> {
+    pub(super) fn finished_before_edit(&self) -> Option<&'a NamespaceClassRevision> {
         let stored = self.stored.iter().filter_map(|revision| Some((hash(revision)?, has_taken_last_step(revision))));
         self.find(revision_to_restore(&stored.collect::<Vec<_>>(), &self.status, self.is_last_edit_stored())?)
     }
 
     /// What the last undo has restored, if that undo came after the revision with this number, and edits have followed.
-    pub(super) fn restored_after(&self, number: i64) -> Option<&'a ControllerRevision> {
+    pub(super) fn restored_after(&self, number: i64) -> Option<&'a NamespaceClassRevision> {
         let undos = self.undos.iter().filter_map(|undo| Some((undo.last_undone?, undo.restored?)));
         // Of two undos in a row, the second goes further back.
         let ((undone_number, undone), restored) =
@@ -190,59 +189,59 @@ impl<'a> History<'a> {
         (undone_number >= number && is_edited).then_some(restored)
     }
 
-    fn undos_to(&self, revision: &ControllerRevision) -> impl Iterator<Item = &PastUndo<'a>> {
-        let number = revision.revision;
-        self.undos.iter().filter(move |undo| undo.restored.is_some_and(|restored| restored.revision == number))
+    fn undos_to(&self, revision: &NamespaceClassRevision) -> impl Iterator<Item = &PastUndo<'a>> {
+        let number = revision.spec.number;
+        self.undos.iter().filter(move |undo| undo.restored.is_some_and(|restored| restored.spec.number == number))
     }
 
     /// Whether an undo has restored this revision.
-    pub(super) fn was_restored(&self, revision: &ControllerRevision) -> bool {
+    pub(super) fn was_restored(&self, revision: &NamespaceClassRevision) -> bool {
         self.undos_to(revision).next().is_some()
     }
 
     /// Whether an undo to this revision has left the class as it was, because it was no longer included.
-    pub(super) fn was_left_alone(&self, class: &str, revision: &ControllerRevision) -> bool {
+    pub(super) fn was_left_alone(&self, class: &str, revision: &NamespaceClassRevision) -> bool {
         let mut undone = self.undos_to(revision).filter_map(|undo| undo.last_undone);
         // A revision that has come back as a whole has a higher number than those that were taken back.
-        undone.any(|(number, undone)| revision.revision < number && !specs(undone).contains_key(class))
+        undone.any(|(number, undone)| revision.spec.number < number && !specs(undone).contains_key(class))
     }
 
     /// Whether the rollout of a revision has finished. An undo to a finished revision starts another rollout of it,
     /// which does not count.
-    pub(super) fn is_finished(&self, revision: &ControllerRevision) -> bool {
-        self.states.get(&revision.revision).is_some_and(|state| state.is_finished)
+    pub(super) fn is_finished(&self, revision: &NamespaceClassRevision) -> bool {
+        self.states.get(&revision.spec.number).is_some_and(|state| state.is_finished)
     }
 
     /// Whether the status remembers that all namespaces once had this revision.
-    pub(super) fn has_finished_earlier(&self, revision: &ControllerRevision) -> bool {
+    pub(super) fn has_finished_earlier(&self, revision: &NamespaceClassRevision) -> bool {
         let mut earlier = self.status.rollout_record.iter().flat_map(|record| &record.earlier_revisions);
         earlier.any(|earlier| hash(revision) == Some(*earlier))
     }
 
     /// Whether an undo or a revert has taken this revision back, and nobody has asked for it again.
-    pub(super) fn is_taken_back(&self, revision: &ControllerRevision) -> bool {
-        self.states.get(&revision.revision).is_some_and(|state| state.is_taken_back)
+    pub(super) fn is_taken_back(&self, revision: &NamespaceClassRevision) -> bool {
+        self.states.get(&revision.spec.number).is_some_and(|state| state.is_taken_back)
     }
 
     /// The revision with which an undo has taken back this spec of a class, unless a later revision has the spec again.
-    pub(super) fn taken_back_with(&self, class: &str, spec: &Value) -> Option<&'a ControllerRevision> {
+    pub(super) fn taken_back_with(&self, class: &str, spec: &Value) -> Option<&'a NamespaceClassRevision> {
         let undo = self.undos.iter().find(|undo| undo.changed.name_any() == class)?;
-        let has_spec = |revision: &ControllerRevision| contains_spec(&specs(revision), class, spec);
+        let has_spec = |revision: &NamespaceClassRevision| contains_spec(&specs(revision), class, spec);
         let last = self.stored.iter().rfind(|revision| has_spec(revision))?;
         (is_listed_as_taken_back(last, &undo.changed) && !has_spec(undo.restored?)).then_some(last)
     }
 
     /// The revision before the last edits, if there are several that can come from one apply. An apply writes each
     /// class once.
-    pub(super) fn before_last_apply(&self) -> Option<&'a ControllerRevision> {
+    pub(super) fn before_last_apply(&self) -> Option<&'a NamespaceClassRevision> {
         if !self.is_last_edit_stored() {
             return None;
         }
         let mut edited = BTreeSet::new();
-        let mut edits: Vec<&ControllerRevision> = Vec::new();
+        let mut edits: Vec<&NamespaceClassRevision> = Vec::new();
         for (before, edit) in self.stored.iter().zip(&self.stored[1..]).rev() {
             let classes = edited_between(before, edit);
-            let is_undo = first_number(edit) != edit.revision && self.was_restored(edit);
+            let is_undo = first_number(edit) != edit.spec.number && self.was_restored(edit);
             let is_close = edits.last().is_none_or(|next| follows_closely(edit, next));
             if is_undo || !is_close || !edited.is_disjoint(&classes) {
                 break;
@@ -255,19 +254,19 @@ impl<'a> History<'a> {
 }
 
 /// Whether the last rollout of a revision has ended. A revision without `nsclass.io/unfinished` counts as ended.
-fn has_taken_last_step(revision: &ControllerRevision) -> bool {
+fn has_taken_last_step(revision: &NamespaceClassRevision) -> bool {
     !revision.annotations().contains_key(UNFINISHED_ANNOTATION)
 }
 
 /// The classes that both revisions have, with different specs.
-fn edited_between(before: &ControllerRevision, after: &ControllerRevision) -> BTreeSet<String> {
+fn edited_between(before: &NamespaceClassRevision, after: &NamespaceClassRevision) -> BTreeSet<String> {
     let before = specs(before);
     let mut edited = specs(after);
     edited.retain(|class, spec| before.get(class).is_some_and(|earlier| !is_same_spec(earlier, spec)));
     edited.into_keys().collect()
 }
 
-fn follows_closely(first: &ControllerRevision, second: &ControllerRevision) -> bool {
+fn follows_closely(first: &NamespaceClassRevision, second: &NamespaceClassRevision) -> bool {
     let times = latest_since(first).zip(latest_since(second));
     times.is_some_and(|(first, second)| second.duration_since(first).abs() <= ONE_APPLY)
 }

@@ -5,9 +5,8 @@
 //! - A revision is **finished** once its rollout has taken the last step.
 //! - A revision was **taken back** if an undo or a revert has returned to an older revision.
 
-use k8s_openapi::api::apps::v1::ControllerRevision;
 use nsclass_reconcile::rollout::promote_command;
-use nsclass_shared::api::Revision;
+use nsclass_shared::api::{NamespaceClassRevision, Revision};
 
 use crate::commands::rollout::revision::title;
 
@@ -21,26 +20,26 @@ pub(super) enum Refusal<'a> {
     Forbidden { answer: &'a str },
     /// The target was taken back, so it may be a mistake. While that rollback is still in progress, `rolling_back_to`
     /// is the older revision that it delivers.
-    TakenBack { target: &'a ControllerRevision, rolling_back_to: Option<Revision> },
+    TakenBack { target: &'a NamespaceClassRevision, rolling_back_to: Option<Revision> },
     /// The undo would bring back an edit that was taken back. That edit is in `revision` of `class`.
-    EditTakenBack { target: &'a ControllerRevision, class: &'a str, revision: &'a ControllerRevision },
+    EditTakenBack { target: &'a NamespaceClassRevision, class: &'a str, revision: &'a NamespaceClassRevision },
     /// The last edit was undone already. A repeated command must not take back the edit before it.
-    UndoneAlready { target: &'a ControllerRevision },
+    UndoneAlready { target: &'a NamespaceClassRevision },
     /// The undo would give `class` a `revision` that is not finished.
-    Unfinished { target: &'a ControllerRevision, class: &'a str, revision: &'a ControllerRevision },
+    Unfinished { target: &'a NamespaceClassRevision, class: &'a str, revision: &'a NamespaceClassRevision },
     /// The last edit changed only `fields` that no revision stores, such as `rollout`. So the undo would take back an
     /// earlier edit instead. `difference` says what that would change.
-    LastEditHasNoRevision { fields: Vec<&'static str>, target: &'a ControllerRevision, difference: Vec<String> },
+    LastEditHasNoRevision { fields: Vec<&'static str>, target: &'a NamespaceClassRevision, difference: Vec<String> },
     /// The `namespaceSelector` has changed since the target, and an undo cannot restore it. So the old items could
     /// reach namespaces that never had them.
-    OtherSelector { target: &'a ControllerRevision, difference: Vec<String> },
+    OtherSelector { target: &'a NamespaceClassRevision, difference: Vec<String> },
     /// Several classes were edited within seconds, perhaps as one change. The undo would take back only the last edit.
     HalfAChange { all: Choice<'a>, last: Choice<'a> },
 }
 
 /// A revision to suggest for `--to-revision`, and the classes whose edits an undo to it takes back.
 pub(super) struct Choice<'a> {
-    pub(super) target: &'a ControllerRevision,
+    pub(super) target: &'a NamespaceClassRevision,
     pub(super) classes: Vec<String>,
 }
 
@@ -66,7 +65,7 @@ impl Refusal<'_> {
                     "revision {} of NamespaceClass {name} was taken back, so nothing was changed. \
                      To bring it back, add --to-revision {}. {otherwise}",
                     title(target),
-                    target.revision
+                    target.spec.number
                 )
             }
             Self::EditTakenBack { target, class, revision } => format!(
@@ -74,18 +73,18 @@ impl Refusal<'_> {
                  so nothing was changed. To bring it back, add --to-revision {}. \
                  To choose another revision, see {history}",
                 title(revision),
-                target.revision
+                target.spec.number
             ),
             Self::UndoneAlready { target } => format!(
                 "the last edit of NamespaceClass {name} was undone already, so nothing was changed. \
                  To go further back, add --to-revision {}.",
-                target.revision
+                target.spec.number
             ),
             Self::Unfinished { target, class, revision } => format!(
                 "NamespaceClass {class} would get revision {}, whose rollout did not finish, so nothing was changed. \
                  Run nsclass rollout undo {class}, or add --to-revision {} to restore it anyway.",
                 title(revision),
-                target.revision
+                target.spec.number
             ),
             Self::LastEditHasNoRevision { fields, target, difference } => format!(
                 "the last edit of NamespaceClass {name} changed only {fields}, which no revision stores, so nothing was \
@@ -93,7 +92,7 @@ impl Refusal<'_> {
                  To take that edit back, give {fields} the earlier value, in the file of the class or with:\n  \
                  kubectl edit namespaceclass {name}\n\
                  To take back the edit before it instead, add --to-revision {}. That changes:\n{}",
-                target.revision,
+                target.spec.number,
                 difference.join("\n"),
                 fields = fields.join(" and ")
             ),
@@ -104,7 +103,7 @@ impl Refusal<'_> {
                  kubectl edit namespaceclass {name}\n\
                  Then, or to keep today's selector, add --to-revision {}. That changes:\n{}",
                 title(target),
-                target.revision,
+                target.spec.number,
                 difference.join("\n")
             ),
             Self::HalfAChange { all, last } => format!(
@@ -113,9 +112,9 @@ impl Refusal<'_> {
                  To take back the edits of {}, run:\n  nsclass rollout undo {name} --to-revision {}\n\
                  To take back only the edit of {}, run:\n  nsclass rollout undo {name} --to-revision {}",
                 all.classes.join(", "),
-                all.target.revision,
+                all.target.spec.number,
                 last.classes.join(", "),
-                last.target.revision
+                last.target.spec.number
             ),
         }
     }

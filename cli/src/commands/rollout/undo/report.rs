@@ -266,10 +266,10 @@ fn command_to_take_back<'a>(class: &str, history: &History<'a>, undo: &Undo<'a>)
     let is_undone = |name: &String| undo.changes.iter().any(|change| change.name == *name);
     let keeps_finished_edits =
         specs(completed).iter().all(|(name, spec)| is_undone(name) || contains_spec(&specs(fitting), name, spec));
-    if fitting.revision == completed.revision {
+    if fitting.spec.number == completed.spec.number {
         format!("nsclass rollout undo {class}")
     } else if keeps_finished_edits {
-        format!("nsclass rollout undo {class} --to-revision {}", fitting.revision)
+        format!("nsclass rollout undo {class} --to-revision {}", fitting.spec.number)
     } else {
         format!("kubectl edit namespaceclass {class}")
     }

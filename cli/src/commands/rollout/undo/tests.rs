@@ -41,7 +41,7 @@ struct Restored {
 fn history(operator: &Operator, class: &str) -> Vec<(i64, bool, bool)> {
     listed(&facts(operator, class))
         .iter()
-        .map(|row| (row.stored.revision, row.is_finished, row.is_undo_target))
+        .map(|row| (row.stored.spec.number, row.is_finished, row.is_undo_target))
         .collect()
 }
 

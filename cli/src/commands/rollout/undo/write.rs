@@ -66,7 +66,7 @@ fn failure(undo: &Undo<'_>, change: &ClassChange, written: &[&str]) -> String {
     format!(
         "the undo has restored only {}. To complete it, run it again with --to-revision {}. {cause}",
         written.join(", "),
-        undo.target.revision
+        undo.target.spec.number
     )
 }
 

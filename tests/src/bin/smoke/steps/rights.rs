@@ -31,12 +31,13 @@ const fn at_times(account: &'static str, verb: &'static str, resource: &'static 
 const BINDINGS: &str = "namespaceclassbindings.nsclass.io";
 const EVENTS: &str = "events.events.k8s.io";
 const LEASES: &str = "leases.coordination.k8s.io";
-const REVISIONS: &str = "controllerrevisions.apps";
+const REVISIONS: &str = "namespaceclassrevisions.nsclass.io";
+const OLD_REVISIONS: &str = "controllerrevisions.apps";
 const NO_REQUEST: &str = "the authorizer checks it for other requests";
 const CONFLICT: &str = "after a conflict";
 const LEASE_DELETED: &str = "the chart creates it; used only after it was deleted";
 
-const EXCEPTIONS: [Exception; 20] = [
+const EXCEPTIONS: [Exception; 23] = [
     but("hooks", "delete", LEASES, NO_REQUEST),
     but("undo", "delete", LEASES, NO_REQUEST),
     but("undo", "patch", LEASES, "only if the instance is released"),
@@ -54,6 +55,9 @@ const EXCEPTIONS: [Exception; 20] = [
     at_times("controller", "get", REVISIONS, "for a class whose edits reach its namespaces in steps"),
     at_times("controller", "patch", REVISIONS, "when a class is as it was before"),
     at_times("controller", "delete", REVISIONS, "the eleventh revision of a class"),
+    at_times("controller", "create", OLD_REVISIONS, "for the agreed states of write-back"),
+    at_times("controller", "get", OLD_REVISIONS, "for a revision that was not moved yet"),
+    at_times("controller", "delete", OLD_REVISIONS, "a revision that an earlier version has stored"),
     at_times("hooks", "get", "namespaces", CONFLICT),
     at_times("hooks", "get", "namespaceclasses.nsclass.io", CONFLICT),
     at_times("webhook", "get", "namespaces", "for a rule in a namespace that is not in the cache yet"),

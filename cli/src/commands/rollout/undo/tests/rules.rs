@@ -264,7 +264,7 @@ fn c74_a_record_is_never_added_afterwards_and_counts_only_for_its_number() {
         world.play([Edit(ONE, Plain(1))]);
         let latest = Arc::make_mut(world.operator.history.get_mut(ONE).unwrap().last_mut().unwrap());
         if is_renumbered {
-            latest.revision += 1;
+            latest.spec.number += 1;
         } else {
             latest.annotations_mut().remove(BECAME_LATEST_ANNOTATION).unwrap();
         }

@@ -152,7 +152,7 @@ impl World {
             Event::Undo(class) => self.answer = undo(operator, class, None),
             Event::UndoTo(class, place) => {
                 let stored = &operator.history[class];
-                let number = stored[place % stored.len()].revision;
+                let number = stored[place % stored.len()].spec.number;
                 self.answer = undo(operator, class, Some(RevisionName::Number(number)));
             }
             Event::Pause(paused) => {
