@@ -2049,11 +2049,12 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               rollout:
-                description: How an edit of this class, or of a class that it includes,
-                  reaches the namespaces. Without it, all get it at once. With it,
-                  they get it in steps, and the others keep the previous revision
-                  until then. Changes of `rollout` and `namespaceSelector` apply at
-                  once.
+                description: 'How an edit of this class, or of a class that it includes,
+                  reaches the namespaces. They get it in steps, and keep the previous
+                  revision until then. Without it, the class has the rollout of the
+                  first included class that has one. If there is none, or with `rollout:
+                  {}`, all get an edit at once. Changes of `rollout` and `namespaceSelector`
+                  apply at once.'
                 properties:
                   canary:
                     description: 'The namespaces that get an edit first, all at once.
@@ -2456,6 +2457,77 @@ metadata:
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/version: 0.15.0
     helm.sh/chart: nsclass-0.15.0
+  name: namespaceclassrevisions.nsclass.io
+spec:
+  group: nsclass.io
+  names:
+    kind: NamespaceClassRevision
+    plural: namespaceclassrevisions
+    singular: namespaceclassrevision
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - description: The class that it is a revision of
+      jsonPath: .metadata.labels.nsclass\.io/revision-of
+      name: Class
+      type: string
+    - description: Its place in the history of the class
+      jsonPath: .spec.number
+      name: Number
+      type: integer
+    - description: Time since the object was created
+      jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: One version of a class, together with the classes that it includes.
+          The controller stores it in the operator's namespace. Whoever can read it
+          can read the Secrets that were written in these classes.
+        properties:
+          spec:
+            description: What the class was at that time.
+            properties:
+              classes:
+                description: The specs of the class and of those that it includes,
+                  by name, without `rollout`, `namespaceSelector` and `claims`.
+                type: object
+                x-kubernetes-map-type: atomic
+                x-kubernetes-preserve-unknown-fields: true
+              firstStoredAt:
+                description: When the revision was first stored, if that was before
+                  this object was created.
+                format: date-time
+                type: string
+              number:
+                description: Its place in the history of the class. A revision that
+                  becomes the latest one again gets a new number.
+                format: int64
+                type: integer
+            required:
+            - classes
+            - number
+            type: object
+        required:
+        - spec
+        type: object
+    served: true
+    storage: true
+---
+# Source: nsclass/templates/cluster/crds.yaml
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
+    helm.sh/resource-policy: keep
+  labels:
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2820,7 +2892,8 @@ metadata:
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-default'], verbs: [get, list, watch, patch] }
-- { apiGroups: [apps], resources: [controllerrevisions], verbs: [get, list, watch, create, patch, delete] }
+- { apiGroups: [nsclass.io], resources: [namespaceclassrevisions], verbs: [get, list, watch, create, patch, delete] }
+- { apiGroups: [apps], resources: [controllerrevisions], verbs: [get, list, watch, create, delete] }
 - { apiGroups: [''], resources: [secrets], verbs: [create] }
 - { apiGroups: [''], resources: [secrets], resourceNames: ['nsclass-webhook-ca', 'nsclass-webhook-tls'], verbs: [get, list, watch, update] }
 - { apiGroups: [''], resources: [configmaps], resourceNames: ['nsclass-webhook-configuration'], verbs: [get, list, watch] }
@@ -2859,7 +2932,7 @@ metadata:
     app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
 rules:
-- { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
+- { apiGroups: [nsclass.io], resources: [namespaceclassrevisions], verbs: [list, watch] }
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1

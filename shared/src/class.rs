@@ -39,6 +39,7 @@ pub mod render;
 mod repeat;
 pub mod rights;
 mod roles;
+mod rollout_source;
 pub mod schema;
 pub mod selection;
 mod settings;
@@ -64,11 +65,12 @@ pub(crate) use item::{bad_name, too_large};
 pub use leaf::Leaf;
 pub use read::{MAX_AT_ONCE, ReadClass, Spec, Unreadable};
 pub(crate) use repeat::Repeat;
+pub use rollout_source::{OwnRollout, rollout_source};
 pub use settings::{IncludedKeys, ItemSettings};
 
 pub use crate::identity::rank;
 use crate::{
-    api::{ClassSpec, FieldId, NamespaceMetadata, Revision},
+    api::{ClassSpec, FieldId, NamespaceMetadata, Revision, Rollout},
     class::{
         budget::{MAX_CLASS_BYTES, MAX_CLIENT_SIDE_BYTES, MAX_ITEMS, MAX_LEVELS, MAX_OBJECT_BYTES, MAX_TEMPLATE_PATHS},
         finding::{Finding, ItemRef, Reason, Severity},
@@ -99,6 +101,8 @@ pub struct CompiledClass<'t> {
     inputs: Vec<inputs::UsedInput>,
     selector: Option<Selector>,
     canary: Option<Selector>,
+    /// The included class from which it has `rollout` and `canary`.
+    rollout_from: Option<String>,
     findings: Vec<Finding>,
     /// The hash of its own spec, and of that of each class that it includes. Only a `ParsedClass` knows them.
     pub specs: BTreeMap<String, Revision>,
@@ -133,6 +137,7 @@ impl<'t> CompiledClass<'t> {
             inputs: Vec::new(),
             selector: None,
             canary: None,
+            rollout_from: None,
             findings,
             specs: BTreeMap::new(),
         }
@@ -198,6 +203,16 @@ impl<'t> CompiledClass<'t> {
     /// The namespaces that get this class without asking for it.
     pub fn selector(&self) -> Option<&Selector> {
         self.selector.as_ref()
+    }
+
+    /// How its edits reach the namespaces.
+    pub fn rollout(&self) -> Option<&Rollout> {
+        self.settings.rollout.as_ref()
+    }
+
+    /// The included class whose `rollout` it has, because it has none of its own.
+    pub fn rollout_from(&self) -> Option<&str> {
+        self.rollout_from.as_deref()
     }
 
     /// The namespaces that get an edit first.

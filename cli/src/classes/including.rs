@@ -11,7 +11,7 @@ use nsclass_reconcile::catalog::{Catalog, ParsedClass};
 use nsclass_runtime::GetIfExists;
 use nsclass_shared::{api::Revision, text::first_few};
 
-use super::{class, classes};
+use super::{class, classes, is_paused};
 use crate::{
     cluster::at_once,
     output::{Output, Style},
@@ -22,7 +22,11 @@ use crate::{
 /// ignored.
 pub(crate) async fn warn(client: &Client, name: &str, out: &Output) {
     let Ok(known) = RelatedClasses::list(client, name, out).await else { return };
-    let others: Vec<String> = known.including(name).map(str::to_owned).collect();
+    warn_of(name, known.including(name).collect(), out);
+}
+
+/// Says that a command about the class `name` does not reach these classes, which include it.
+pub(crate) fn warn_of(name: &str, others: Vec<&str>, out: &Output) {
     if !others.is_empty() {
         let text = format!(
             "this does not apply to the classes that include {name}; run it for each: {}",
@@ -70,6 +74,17 @@ impl RelatedClasses {
     /// The revision that the specs of a class and its includes give.
     pub(crate) fn revision(&self, name: &str) -> Revision {
         Revision::of_classes(self.specs(name).iter().map(|(part, spec)| (part.as_str(), Revision::of_spec(spec))))
+    }
+
+    /// The class whose `rollout` applies to `name`. Fails if there is none.
+    pub(crate) fn require_rollout(&self, name: &str) -> Result<String> {
+        self.rollout_source(name)
+            .with_context(|| format!("NamespaceClass {name} has no spec.rollout, so its edits have no steps"))
+    }
+
+    /// The class whose `rollout` applies to `name`, if that is paused.
+    pub(crate) fn paused_by(&self, name: &str) -> Option<String> {
+        self.rollout_source(name).filter(|source| self.get(source).is_some_and(|source| is_paused(&source)))
     }
 
     pub(crate) async fn read_again(&mut self, client: &Client) -> Result<()> {

@@ -165,9 +165,7 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
             }
             Rollout::History { class, revision } => history(&client, class, *revision, out).await,
             Rollout::Pause(class) | Rollout::Resume(class) => {
-                let result = pause::run(&client, &class.name, matches!(command, Rollout::Pause(_)), out).await;
-                including::warn(&client, &class.name, out).await;
-                result
+                pause::run(&client, &class.name, matches!(command, Rollout::Pause(_)), out).await
             }
             Rollout::Promote { class, full, revision } => {
                 let hash = match *revision {

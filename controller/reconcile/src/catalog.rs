@@ -16,7 +16,7 @@ pub(crate) use label::{Successor, successor};
 pub use label::{class_after_deletion, class_label, class_of, is_deselected, next_class, selecting};
 use nsclass_shared::{
     api::{ClassStatus, Revision, conditions, get_condition},
-    class::{copy::Source, guarded::GuardedKeys},
+    class::{OwnRollout, copy::Source, guarded::GuardedKeys, rollout_source},
     names::FINALIZER,
     suspension::is_suspended,
 };
@@ -67,6 +67,11 @@ pub trait Catalog: Sync {
         names
     }
 
+    /// The class whose `rollout` applies to `name`: itself, or one that it includes (class.md C70).
+    fn rollout_source(&self, name: &str) -> Option<String> {
+        rollout_source(name, |name| Some(own_rollout(&*self.get(name)?)))
+    }
+
     /// The first suspended class among `name` and the classes that it includes.
     fn suspended_part(&self, name: &str) -> Option<String> {
         self.included_in(name)
@@ -105,6 +110,19 @@ fn composed(
         part.map(|part| catalog.parsed(&part)).ok_or(missing)
     };
     catalog.parsed(class).with_includes(Revision::of_classes(parts), guarded, &find)
+}
+
+/// What a stored class says itself about its rollout.
+pub fn own_rollout(class: &DynamicObject) -> OwnRollout {
+    let spec = &class.data["spec"];
+    let includes = spec["includes"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    OwnRollout { is_set: spec["rollout"].is_object(), includes: includes.map(str::to_owned).collect() }
+}
+
+/// Whether this version of a class has a rollout of its own, or that of an included class.
+pub fn has_rollout(catalog: &dyn Catalog, class: &DynamicObject) -> bool {
+    let own = own_rollout(class);
+    own.is_set || own.includes.iter().any(|included| catalog.rollout_source(included).is_some())
 }
 
 /// Whether the controller has yet to find out how far the rollout of a new or restored class has come.

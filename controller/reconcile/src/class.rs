@@ -238,6 +238,7 @@ impl<'a> ClassPass<'a> {
             removals: leader.removals,
             selection,
             rollout: (standing.state.clone(), wait),
+            rollout_from: latest.rollout_from(),
             instance: &caches.settings.config.instance,
             elsewhere: &usage.elsewhere,
             remark: remark.as_deref(),

@@ -17,7 +17,7 @@ use kube::{
     runtime::watcher::{self, Event},
 };
 use nsclass_reconcile::{
-    catalog::has_finalizer,
+    catalog::{has_finalizer, has_rollout},
     class::{
         Caches, ClassOutcome, ClassPass, KeptRevisions, LeaderFacts, status::FinalizerChange, without_stored_revision,
     },
@@ -399,7 +399,7 @@ async fn patch_status(context: &Context, class: &DynamicObject, status: &Value) 
     let name = class.name_any();
     let mut body = json!({ "metadata": { "uid": class.uid() }, "status": status });
     // People write the status of a rollout too. This write must not drop a promotion that the pass has not seen.
-    let has_rollouts = class.data["spec"].get("rollout").is_some();
+    let has_rollouts = has_rollout(&context.classes, class);
     if has_rollouts {
         body["metadata"]["resourceVersion"] = json!(class.resource_version());
     }

@@ -159,9 +159,10 @@ pub struct ClassSpec {
     /// `90s`, `5m` or `1h30m`, up to `720h`.
     #[serde(default)]
     pub opt_out_delay: OptOutDelay,
-    /// How an edit of this class, or of a class that it includes, reaches the namespaces. Without it, all get it at
-    /// once. With it, they get it in steps, and the others keep the previous revision until then. Changes of `rollout`
-    /// and `namespaceSelector` apply at once.
+    /// How an edit of this class, or of a class that it includes, reaches the namespaces. They get it in steps, and
+    /// keep the previous revision until then. Without it, the class has the rollout of the first included class that has
+    /// one. If there is none, or with `rollout: {}`, all get an edit at once. Changes of `rollout` and
+    /// `namespaceSelector` apply at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<Rollout>,
     /// Rules for the namespaces that teams claim with this class. Classes that include this one do not get them.

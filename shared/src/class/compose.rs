@@ -5,7 +5,10 @@ use std::{
     sync::Arc,
 };
 
-use super::{CompiledClass, CompiledItem, IncludedKeys, ItemSettings, duplicates, too_many_bytes, too_many_items};
+use super::{
+    CompiledClass, CompiledItem, IncludedKeys, ItemSettings, OwnRollout, duplicates, rollout_source, too_many_bytes,
+    too_many_items,
+};
 use crate::{
     api::{ClassSpec, FieldId, Host, NamespaceMetadata, OnDelete},
     class::{
@@ -135,7 +138,24 @@ impl Composition<'_> {
             ..CompiledClass::clone(class)
         };
         merged.keep_used_inputs(self.parts.values().flat_map(|part| part.class.inputs.clone()));
+        self.inherit_rollout(&mut merged);
         merged
+    }
+
+    /// Gives a class without `rollout` that of an included class (class.md C70).
+    fn inherit_rollout(&self, merged: &mut CompiledClass<'static>) {
+        let source = rollout_source(&merged.name, |name| {
+            let class = &self.parts.get(name)?.class;
+            Some(OwnRollout { is_set: class.rollout().is_some(), includes: class.includes.clone() })
+        });
+        if let Some(source) = source
+            && source != merged.name
+        {
+            let included = &self.parts[&source].class;
+            merged.settings.rollout.clone_from(&included.settings.rollout);
+            merged.canary.clone_from(&included.canary);
+            merged.rollout_from = Some(source);
+        }
     }
 
     /// Adds the items of the included classes to those of `class`, and checks all of them for duplicates and size.

@@ -54,7 +54,12 @@ impl CompiledClass<'_> {
         let mut findings = self.findings().to_vec();
         findings.extend(namespace_metadata::check(self, guarded));
         findings.extend(selection::check(&FieldPath::of(["spec", "namespaceSelector"]), self.selector(), guarded));
-        findings.extend(selection::check(&FieldPath::of(["spec", "rollout", "canary"]), self.canary(), guarded));
+        for mut finding in selection::check(&FieldPath::of(["spec", "rollout", "canary"]), self.canary(), guarded) {
+            if let Some(included) = self.rollout_from() {
+                finding.message = format!("in NamespaceClass {included}, whose rollout applies: {}", finding.message);
+            }
+            findings.push(finding);
+        }
 
         for item in self.items() {
             let scope = kinds.scope(item.gvk());

@@ -219,6 +219,82 @@ async fn c75_the_status_of_a_class_counts_the_namespaces_of_those_that_include_i
     Ok(())
 }
 
+/// Writes the class `base`, which has canaries and a pause of an hour.
+async fn write_base(world: &World, value: &str) -> Result<DynamicObject> {
+    let resources = [config_map("a", &json!({ "v": value }))];
+    world.class("base", json!({ "resources": resources, "rollout": rollout("1h") })).await
+}
+
+async fn has_value(world: &World, short: &str, value: &str) -> Result<()> {
+    let map = objects(world, short, "v1", "ConfigMap", "configmaps").get("a").await?;
+    ensure!(map.data["data"]["v"] == value, "{short} has {}", map.data["data"]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn c70_an_edit_of_an_included_class_reaches_the_canaries_first_unless_a_class_opts_out() -> Result<()> {
+    let world = Stage::open("c70-inherited").await?;
+    let base = write_base(&world, "1").await?.name_any();
+    fill(world.cp, &world, json!({ "includes": [base] }), &["other"]).await?;
+    let opted_out = world.class("lab", json!({ "includes": [base], "rollout": {} })).await?;
+    world.namespace("lab").of_class("lab").create().await?;
+    follows(&world, "lab", &opted_out).await?;
+
+    write_base(&world, "2").await?;
+
+    for short in ["canary", "lab"] {
+        eventually(format!("{short} gets the edit"), async || has_value(&world, short, "2").await).await?;
+    }
+    rolled_out(&world, "RollingOut", "the next step begins at").await?;
+    has_value(&world, "other", "1").await?;
+
+    let (code, said) = nsclass(world.cp, &Identity::Admin, &["rollout", "promote", &world.name("std")]).await?;
+    ensure!(code == 0, "{said}");
+    eventually("the promotion delivers the edit", async || has_value(&world, "other", "2").await).await
+}
+
+#[tokio::test]
+async fn c70_c131_a_halt_for_lack_of_canaries_names_the_class_whose_rollout_applies() -> Result<()> {
+    let world = Stage::open("c70-no-canary").await?;
+    let base = write_base(&world, "1").await?.name_any();
+    let class = world.class("std", json!({ "includes": [base] })).await?;
+    world.namespace("other").of_class("std").create().await?;
+    follows(&world, "other", &class).await?;
+
+    write_base(&world, "2").await?;
+
+    rolled_out(&world, "RolloutHalted", "no namespace is a canary").await?;
+    rolled_out(&world, "RolloutHalted", &format!("so that of NamespaceClass {base} applies")).await?;
+    has_value(&world, "other", "1").await
+}
+
+#[tokio::test]
+async fn c70_an_inherited_rollout_is_paused_and_resumed_in_the_class_that_has_it() -> Result<()> {
+    let world = Stage::open("c70-pause").await?;
+    let (base, name) = (write_base(&world, "1").await?.name_any(), world.name("std"));
+    fill(world.cp, &world, json!({ "includes": [base] }), &["other"]).await?;
+    write_base(&world, "2").await?;
+    let kubeconfig = world.cp.kubeconfig("c70-pause", &Identity::Admin)?;
+    let run = async |command: &str, class: &str, code| {
+        let program = Program::named("nsclass").args(["rollout", command, class]);
+        program.env("KUBECONFIG", &kubeconfig).exits_with(code).await
+    };
+
+    // A `rollout` with only `paused` would replace the inherited one, and so drop the canaries.
+    says(&run("pause", &name, 2).await?, &[&format!("run nsclass rollout pause {base}")])?;
+    ensure!(world.classes().get(&name).await?.data["spec"]["rollout"].is_null());
+
+    says(&run("pause", &base, 0).await?, &[&format!("the classes that have its rollout: {name}")])?;
+    let remedy = format!("run nsclass rollout resume {base}");
+    rolled_out(&world, "RolloutPaused", &remedy).await?;
+    for command in ["resume", "promote"] {
+        says(&run(command, &name, 2).await?, &[&remedy])?;
+    }
+
+    run("resume", &base, 0).await?;
+    rolled_out(&world, "RollingOut", "the next step begins at").await.map(drop)
+}
+
 #[tokio::test]
 async fn c78_a_class_names_an_awaited_item_that_no_canary_has() -> Result<()> {
     let world = Stage::open("c78-unchecked").await?;

@@ -8,14 +8,11 @@ use std::{
     sync::Arc,
 };
 
-use nsclass_shared::{
-    class::{
-        finding::{Finding, Reason, Severity},
-        keys::ClassKeys,
-        path::FieldPath,
-        rights::{Right, State},
-    },
-    text::first_few,
+use nsclass_shared::class::{
+    finding::{Finding, Reason, Severity},
+    keys::ClassKeys,
+    path::FieldPath,
+    rights::{Right, State},
 };
 
 /// The most includes that the CRD allows. Only a review that does not come from the API server can have more.
@@ -29,7 +26,6 @@ pub(super) struct Outline {
     pub(super) suspended: bool,
     pub(super) deleting: bool,
     pub(super) has_max_ttl: bool,
-    pub(super) has_rollout: bool,
     pub(super) waits_for_health: bool,
     /// The permissions that a user needs to suspend the class.
     pub(super) to_suspend: Vec<Right>,
@@ -86,34 +82,21 @@ impl Graph {
             }
         }
 
-        warnings.extend(self.rollout_warnings(name, class));
+        warnings.extend(self.unused_wait_for(name, class));
         warnings
     }
 
-    /// Warns if a class without a rollout includes this class and so gets each edit at once, or if
-    /// `nsclass.io/wait-for` has no effect because the rollout has no canary.
-    fn rollout_warnings(&self, name: &str, state: &State<'_>) -> Vec<Finding> {
-        let Ok(class) = &state.class else { return Vec::new() };
-        if class.settings().rollout.is_none() {
-            return Vec::new();
-        }
-        let mut messages = Vec::new();
-
-        let skips_rollout = |(other, outline): &(&String, &Outline)| {
-            *other != name && !outline.has_rollout && self.leads_to(name, &outline.includes)
-        };
-        let skipping = first_few(self.0.iter().filter(skips_rollout).map(|(other, _)| other), ", ");
-        if !skipping.is_empty() {
-            messages.push(format!("including classes without a rollout get each edit at once: {skipping}"));
+    /// Warns if `nsclass.io/wait-for` has no effect, because the rollout of this class has no canary.
+    fn unused_wait_for(&self, name: &str, state: &State<'_>) -> Option<Finding> {
+        let class = &state.class.as_ref().ok()?.compiled;
+        if class.rollout().is_none() || class.canary().is_some() {
+            return None;
         }
 
         let mut included = self.reached(name, includes(state)).into_iter().filter_map(|other| self.0.get(other));
-        let waits_for_health = class.compiled.waits_for_health() || included.any(|other| other.waits_for_health);
-        if waits_for_health && class.compiled.canary().is_none() {
-            messages.push("without a canary, nsclass.io/wait-for has no effect".to_owned());
-        }
-
-        messages.into_iter().map(|message| Finding { path: "spec.rollout".to_owned(), ..warning(message) }).collect()
+        let waits_for_health = class.waits_for_health() || included.any(|other| other.waits_for_health);
+        let message = "without a canary, nsclass.io/wait-for has no effect".to_owned();
+        waits_for_health.then(|| Finding { path: "spec.rollout".to_owned(), ..warning(message) })
     }
 
     /// The classes that a change suspends or resumes through an include.
@@ -220,9 +203,8 @@ mod tests {
     }
 
     #[test]
-    fn c70_c78_a_rollout_that_others_skip_or_that_has_no_canary_gets_a_warning() {
+    fn c78_a_rollout_that_has_no_canary_gets_a_warning() {
         let mut graph = graph();
-        graph.0.get_mut("team").unwrap().has_rollout = true;
         graph.0.insert("store".into(), Outline { waits_for_health: true, ..Outline::default() });
         let messages = |rollout| {
             let class = ReadClass::of_value("base", json!({ "includes": ["store"], "rollout": rollout }));
@@ -232,9 +214,8 @@ mod tests {
                 .map(|warning| warning.message)
                 .collect::<Vec<_>>()
         };
-        let skipped = "including classes without a rollout get each edit at once: prod";
-        assert_eq!(messages(json!({ "canary": {} })), [skipped]);
-        assert_eq!(messages(json!({})), [skipped, "without a canary, nsclass.io/wait-for has no effect"]);
+        assert_eq!(messages(json!({ "canary": {} })), [""; 0]);
+        assert_eq!(messages(json!({})), ["without a canary, nsclass.io/wait-for has no effect"]);
     }
 
     #[test]

@@ -121,7 +121,6 @@ fn outline(object: &TextObject) -> Outline {
         includes: includes(&class).to_vec(),
         suspended: class.suspended,
         has_max_ttl: has_max_ttl(&class),
-        has_rollout: readable.is_some_and(|class| class.settings().rollout.is_some()),
         waits_for_health: readable.is_some_and(|class| class.compiled.waits_for_health()),
         deleting: object.meta().deletion_timestamp.is_some(),
         to_suspend: to_suspend(&class),

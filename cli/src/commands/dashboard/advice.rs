@@ -107,7 +107,7 @@ pub(super) fn of_halt(class: &str, status: &ClassStatus) -> Vec<String> {
 }
 
 /// For the reason of a class's condition, if it needs attention. With [`State::Waiting`], it can be intended.
-pub(super) fn of_class(reason: &str, class: &str, status: &ClassStatus) -> Option<(State, Advice)> {
+pub(super) fn of_class(cluster: &Cluster, reason: &str, class: &str, status: &ClassStatus) -> Option<(State, Advice)> {
     let remark = *Remark::ALL.iter().find(|remark| remark.as_str() == reason)?;
     let name = shell(class);
 
@@ -117,7 +117,10 @@ pub(super) fn of_class(reason: &str, class: &str, status: &ClassStatus) -> Optio
         Remark::SelectionRefused => (State::Failing, vec!["nsclass check".to_owned()]),
         Remark::RemovalsPaced => (State::Waiting, vec![format!("nsclass allow-removals {name} --for 1h")]),
         Remark::Suspended => (State::Waiting, vec![format!("nsclass resume {name}")]),
-        Remark::RolloutPaused => (State::Waiting, vec![format!("nsclass rollout resume {name}")]),
+        Remark::RolloutPaused => {
+            let source = cluster.rollout_of(class).map_or(class, |(source, _)| source);
+            (State::Waiting, vec![format!("nsclass rollout resume {}", shell(source))])
+        }
         Remark::SelectorsOverlap => (State::Waiting, vec![format!("kubectl edit namespaceclass {name}")]),
         Remark::KeptByAnother => (State::Waiting, Vec::new()),
         // These need no action, or repeat the state of the namespaces or another condition.

@@ -12,6 +12,7 @@ use nsclass_reconcile::class::status::NamespaceSummary;
 use nsclass_runtime::sentence;
 use nsclass_shared::{
     api::{ClassStatus, Rollout, conditions, get_condition},
+    class::{OwnRollout, rollout_source},
     config::Settings,
     names::{CLASS_LABEL, WHEN_ANNOTATION},
     reason::Reason,
@@ -57,6 +58,7 @@ pub(super) struct Class {
     pub(super) includes: Vec<String>,
     pub(super) values: Vec<String>,
     pub(super) inputs: Vec<String>,
+    /// Its own. See [`Cluster::rollout_of`].
     pub(super) rollout: Option<Rollout>,
 }
 
@@ -121,6 +123,16 @@ impl Cluster {
             inputs: class.data["spec"]["inputs"].as_object().into_iter().flat_map(|all| all.keys().cloned()).collect(),
             includes: serde_json::from_value(class.data["spec"]["includes"].clone()).unwrap_or_default(),
         });
+    }
+
+    /// The name and the `rollout` of the class whose rollout applies to this one.
+    pub(super) fn rollout_of(&self, class: &str) -> Option<(&str, &Rollout)> {
+        let source = rollout_source(class, |name| {
+            let class = self.classes.by_name.get(name)?;
+            Some(OwnRollout { is_set: class.rollout.is_some(), includes: class.includes.clone() })
+        })?;
+        let (name, source) = self.classes.by_name.get_key_value(&source)?;
+        Some((name, source.rollout.as_ref()?))
     }
 
     pub(super) fn on_binding(&mut self, event: Result<Event<DynamicObject>>) {

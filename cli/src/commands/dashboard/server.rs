@@ -162,8 +162,7 @@ impl App {
 
     /// The namespaces that the selector for the canaries of a class matches. Bindings do not have their labels.
     async fn canaries(&self, class: &str) -> Result<Vec<String>> {
-        let canary =
-            self.cluster.borrow().classes.by_name.get(class).and_then(|class| class.rollout.as_ref()?.canary.clone());
+        let canary = self.cluster.borrow().rollout_of(class).and_then(|(_, rollout)| rollout.canary.clone());
         let Some(canary) = canary else { return Ok(Vec::new()) };
         // The API server does not know patterns.
         let exact = Selector::compile(&canary).map(|selector| selector.to_string()).unwrap_or_default();

@@ -100,7 +100,7 @@ impl Notice<'_> {
 }
 
 /// The conditions of a class that need attention.
-pub(super) fn of_class<'c>(name: &'c str, class: &'c Class) -> impl Iterator<Item = Notice<'c>> {
+pub(super) fn of_class<'c>(cluster: &'c Cluster, name: &'c str, class: &'c Class) -> impl Iterator<Item = Notice<'c>> {
     // Several conditions can have one reason.
     let mut reasons = BTreeSet::new();
     let conditions = class
@@ -109,7 +109,7 @@ pub(super) fn of_class<'c>(name: &'c str, class: &'c Class) -> impl Iterator<Ite
         .iter()
         .filter(|condition| ![conditions::RECONCILING, conditions::STALLED].contains(&condition.type_.as_str()));
     conditions.filter(move |condition| reasons.insert(&condition.reason)).filter_map(move |condition| {
-        let (state, advice) = advice::of_class(&condition.reason, name, &class.status)?;
+        let (state, advice) = advice::of_class(cluster, &condition.reason, name, &class.status)?;
         let message = before_remedy(&condition.message, advice.remedy);
         let is_rejection = condition.reason == Remark::Invalid.as_str();
         Some(Notice { state, class: name, reason: None, is_rejection, advice, message, namespaces: Vec::new() })
@@ -119,7 +119,7 @@ pub(super) fn of_class<'c>(name: &'c str, class: &'c Class) -> impl Iterator<Ite
 /// What needs attention in the whole cluster, the most urgent first.
 pub(super) fn attention(cluster: &Cluster) -> Vec<Notice<'_>> {
     let mut notices: Vec<Notice<'_>> =
-        cluster.classes.by_name.iter().flat_map(|(name, class)| of_class(name, class)).collect();
+        cluster.classes.by_name.iter().flat_map(|(name, class)| of_class(cluster, name, class)).collect();
     let troubled = cluster.namespaces().filter(|namespace| namespace.needs_attention());
     notices.extend(groups(troubled).into_iter().filter_map(|group| {
         Some(Notice {

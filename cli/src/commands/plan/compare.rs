@@ -203,9 +203,8 @@ fn add_notes(report: &mut Report, change: &canaries::Change<'_>) {
 
     let classes: BTreeSet<&str> = report.groups.iter().map(|group| group.effect.class.as_str()).collect();
     for class in &classes {
-        let note = timing::still_suspended(class, [now, next])
-            .or_else(|| steps::note(class, cluster, edit, [now, next]))
-            .or_else(|| timing::skipped_rollout(class, [now, next]));
+        let note =
+            timing::still_suspended(class, [now, next]).or_else(|| steps::note(class, cluster, edit, [now, next]));
         report.notes.extend(note);
     }
     report.notes.extend(edit.changed.keys().filter_map(|class| timing::unfinished(&*next.catalog.get(class)?)));

@@ -7,29 +7,43 @@ use kube::{
     Api, Client, ResourceExt,
     api::{DynamicObject, Patch, PatchParams},
 };
-use nsclass_reconcile::{catalog::Catalog, rollout::undo::UndoMark};
-use nsclass_shared::{api::ClassStatus, names::UNDO_ANNOTATION};
+use nsclass_reconcile::{
+    catalog::{Catalog, own_rollout},
+    rollout::undo::UndoMark,
+};
+use nsclass_shared::{api::ClassStatus, names::UNDO_ANNOTATION, text::first_few};
 use serde_json::{Value, json};
 
 use super::appliers::{Applied, PAUSED};
 use crate::{
-    classes::{classes, including, is_paused},
+    classes::{
+        classes,
+        including::{RelatedClasses, warn_of},
+        is_paused,
+    },
     cluster::with_managers,
     managers::by_hand,
     output::{Output, Style},
 };
 
 pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Output) -> Result<ExitCode> {
+    let result = pause_or_resume(client, name, paused, out).await;
+    if let Ok(related) = RelatedClasses::list(client, name, out).await {
+        name_including_classes(&related, name, result.is_ok().then_some(paused), out)?;
+    }
+    result.map(|()| ExitCode::SUCCESS)
+}
+
+async fn pause_or_resume(client: &Client, name: &str, paused: bool, out: &mut Output) -> Result<()> {
     let api = classes(client);
     let title = || format!("NamespaceClass {name}");
     let class = with_managers(client, &api, name).await.with_context(title)?;
-    ensure!(
-        class.data["spec"].get("rollout").is_some(),
-        "NamespaceClass {name} has no spec.rollout, so its edits have no steps"
-    );
+    if !own_rollout(&class).is_set {
+        check_inherited_rollout(client, &class, paused, out).await?;
+    }
 
     let was_paused = is_paused(&class);
-    let lifts_halt = !paused && class.data["status"]["haltedBy"].is_array();
+    let lifts_halt = !paused && has_halt_to_lift(&class);
     if !paused
         && !was_paused
         && !lifts_halt
@@ -72,14 +86,59 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
     out.data(&json!({ "class": name, "paused": paused }))?;
     out.line(format!("NamespaceClass {name} {verb}"))?;
 
-    let related = including::RelatedClasses::with_includes(client, name).await;
+    let related = RelatedClasses::with_includes(client, name).await;
     if !paused
         && let Ok(related) = related
         && let Some(part) = related.suspended_part(name)
     {
         out.line(format!("Its rollout still takes no step until you run nsclass resume {part}"))?;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(())
+}
+
+fn has_halt_to_lift(class: &DynamicObject) -> bool {
+    class.data["status"]["haltedBy"].is_array()
+}
+
+/// For a class without a `rollout` of its own, only its halt can be lifted. Setting `rollout.paused` in its spec would
+/// replace the inherited rollout, with its canaries.
+async fn check_inherited_rollout(client: &Client, class: &DynamicObject, paused: bool, out: &mut Output) -> Result<()> {
+    let name = class.name_any();
+    let related = RelatedClasses::with_includes(client, &name).await?;
+    let source = related.require_rollout(&name)?;
+    let inherited = format!("NamespaceClass {name} has no spec.rollout, so that of NamespaceClass {source} applies");
+
+    let is_source_paused = related.paused_by(&name).is_some();
+    if paused {
+        ensure!(!is_source_paused, "{inherited}, which is already paused");
+        bail!(
+            "{inherited}. To pause all classes that have this rollout, run nsclass rollout pause {source}. \
+             To stop only {name}, and its repairs too, run nsclass suspend {name}"
+        );
+    }
+
+    if !is_source_paused {
+        return out.line(inherited);
+    }
+    let remedy = format!("{inherited}, which is paused. To go on, run nsclass rollout resume {source}");
+    ensure!(has_halt_to_lift(class), "{remedy}");
+    out.line(remedy)
+}
+
+/// Says which of the including classes the command has reached. `paused` is `None` if it has failed.
+fn name_including_classes(related: &RelatedClasses, name: &str, paused: Option<bool>, out: &mut Output) -> Result<()> {
+    // A halt is in the status of each class, so a resume of this one does not lift it there.
+    let is_reached = |other: &&str| {
+        let stays_halted = paused != Some(true) && related.get(other).is_some_and(|other| has_halt_to_lift(&other));
+        related.rollout_source(other).is_some_and(|source| source == name) && !stays_halted
+    };
+    let (reached, others): (Vec<&str>, Vec<&str>) = related.including(name).partition(is_reached);
+
+    if paused.is_some() && !reached.is_empty() {
+        out.line(format!("This also applies to the classes that have its rollout: {}", first_few(reached, ", ")))?;
+    }
+    warn_of(name, others, out);
+    Ok(())
 }
 
 /// Also keeps the mark of an undo in effect. Whoever may pause a class has the rights for that.

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 
 use super::left_scope;
 use crate::{
-    classes::{class, classes, including::RelatedClasses, is_paused},
+    classes::{class, classes, including::RelatedClasses},
     conflict::write_while_unchanged,
     escape::one_line,
     output::{Output, Style},
@@ -32,7 +32,7 @@ pub(super) async fn run(
     full: bool,
     out: &mut Output,
 ) -> Result<ExitCode> {
-    let class = promotable(client, name, wanted).await?;
+    let (class, related) = promotable(client, name, wanted).await?;
     let Some(promotion) = promotion_of(&class, full) else {
         out.data(
             &json!({ "class": name, "revision": class.data["status"]["revision"], "promoted": false, "passed": [] }),
@@ -43,10 +43,9 @@ pub(super) async fn run(
         ))?;
         return Ok(ExitCode::SUCCESS);
     };
-    ensure!(
-        !is_paused(&class),
-        "the rollout of NamespaceClass {name} is paused; run nsclass rollout resume {name} first"
-    );
+    if let Some(source) = related.paused_by(name) {
+        bail!("the rollout of NamespaceClass {name} is paused; run nsclass rollout resume {source} first");
+    }
 
     store_request(client, name, class, &promotion, full).await?;
     let status = answer(client, name).await?;
@@ -112,17 +111,18 @@ fn print_outcome(name: &str, promotion: &Promotion, status: &ClassStatus, out: &
     Ok(ExitCode::SUCCESS)
 }
 
-/// The class, once its status is about the wanted revision. By default, that is the latest one at the first read, so an
+/// The class and its includes, once its status is about the wanted revision. By default, that is the latest one at the first read, so an
 /// edit during the wait is never promoted. An older status can still be about the edit that was just taken back.
-async fn promotable(client: &Client, name: &str, mut wanted: Option<Revision>) -> Result<DynamicObject> {
+async fn promotable(
+    client: &Client,
+    name: &str,
+    mut wanted: Option<Revision>,
+) -> Result<(DynamicObject, RelatedClasses)> {
     let deadline = Instant::now() + PATIENCE;
     loop {
         let related = RelatedClasses::with_includes(client, name).await?;
         let class = related.get(name).with_context(|| format!("NamespaceClass {name} was deleted"))?;
-        ensure!(
-            class.data["spec"].get("rollout").is_some(),
-            "NamespaceClass {name} has no spec.rollout, so its edits have no steps"
-        );
+        related.require_rollout(name)?;
         if let Some(part) = related.suspended_part(name) {
             bail!("NamespaceClass {part} is suspended; run nsclass resume {part} first");
         }
@@ -135,7 +135,7 @@ async fn promotable(client: &Client, name: &str, mut wanted: Option<Revision>) -
         );
         if related.is_accepted(&class) && ClassStatus::of(&class).is_some_and(|status| status.revision == Some(latest))
         {
-            return Ok(DynamicObject::clone(&class));
+            return Ok((DynamicObject::clone(&class), related));
         }
 
         if Instant::now() >= deadline {

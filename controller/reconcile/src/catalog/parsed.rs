@@ -67,7 +67,14 @@ impl ParsedClass {
     ) -> Self {
         let find = |name: &str| find(name)?.compiled.map_err(|why| format!("is invalid: {why}"));
         let facts = self.facts.map(|facts| ClassFacts { revision: Some(revision), ..facts });
-        Self { facts, compiled: self.compiled.map(|own| compose(&own, guarded, &find)), revision, ..self }
+        let compiled = self.compiled.map(|own| compose(&own, guarded, &find));
+        let rollout = compiled.as_ref().ok().and_then(|class| class.rollout().cloned());
+        Self { facts, compiled, rollout, revision }
+    }
+
+    /// The included class whose rollout it has, because it has none of its own.
+    pub fn rollout_from(&self) -> Option<&str> {
+        self.compiled.as_ref().ok()?.rollout_from()
     }
 
     /// The condition `Accepted`, of a class with those that it includes.

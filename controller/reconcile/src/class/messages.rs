@@ -106,14 +106,16 @@ impl Messages<'_> {
                 _ => format!("{namespace} is not updated ({reason})"),
             }
         };
-        let reasons = first_few(self.pass.canaries().map(why), "; ");
+        let mut reasons = first_few(self.pass.canaries().map(why), "; ");
+        if reasons.is_empty() {
+            reasons.push_str("no namespace is a canary; label one, or correct spec.rollout.canary");
+        }
+        let mut inherited = String::new();
+        if let Some(included) = self.pass.latest.rollout_from() {
+            inherited = format!(" This class has no spec.rollout, so that of NamespaceClass {included} applies.");
+        }
         format!(
-            "no canary could try the edit: {}. The rollout goes on when one canary has applied it. To go on without, run {}",
-            if reasons.is_empty() {
-                "no namespace is a canary; label one, or correct spec.rollout.canary"
-            } else {
-                &reasons
-            },
+            "no canary could try the edit: {reasons}.{inherited} The rollout goes on when one canary has applied it. To go on without, run {}",
             self.promote()
         )
     }

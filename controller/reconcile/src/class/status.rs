@@ -32,6 +32,8 @@ pub struct ClassNow<'a> {
     pub selection: Option<Selection>,
     /// Which namespaces get its latest revision, and why not all.
     pub rollout: (RolloutState, Wait),
+    /// The included class whose `rollout` it has.
+    pub rollout_from: Option<&'a str>,
     /// The name of our instance.
     pub instance: &'a str,
     /// Namespaces in our scope that another instance manages, with the name of that instance (scope.md S35).
@@ -147,7 +149,7 @@ fn rolled_out(class: &ClassNow<'_>, usage: &health::ClassNamespaces<'_>) -> Asse
     let scope_note = left_scope_note(usage.left);
     let remark = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
     let is_suspended = class.suspended.is_some();
-    let class = class.name;
+    let rollout_source = class.rollout_from.unwrap_or(class.name);
     let reached = match progress.as_ref().map_or(0, |progress| progress.step) {
         0 => "the canaries".to_owned(),
         step => format!("the namespaces of step {step}"),
@@ -181,7 +183,9 @@ fn rolled_out(class: &ClassNow<'_>, usage: &health::ClassNamespaces<'_>) -> Asse
         Wait::Paused => (
             false,
             Remark::RolloutPaused,
-            format!("the rollout is paused after {reached}{remark}; to go on, run nsclass rollout resume {class}"),
+            format!(
+                "the rollout is paused after {reached}{remark}; to go on, run nsclass rollout resume {rollout_source}"
+            ),
         ),
         Wait::Halted(failing) => {
             let cause = cause.map_or_else(|| format!("namespaces fail: {}", first_few(failing, ", ")), str::to_owned);
@@ -300,6 +304,7 @@ mod tests {
             removals: None,
             selection: None,
             rollout: (RolloutState::default(), Wait::Over),
+            rollout_from: None,
             instance: "blue",
             elsewhere: &[],
         }

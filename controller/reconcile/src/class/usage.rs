@@ -75,7 +75,7 @@ impl ClassUsage {
         latest: &ParsedClass,
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
-        let Caches { catalog, scope, settings } = caches;
+        let Caches { scope, settings, .. } = caches;
         let class = &*object.name_any();
         let deleting = object.metadata.deletion_timestamp.is_some();
 
@@ -83,9 +83,8 @@ impl ClassUsage {
         let mut summaries = usage.note_requests(caches, class);
         let mut unbound: BTreeSet<String> = summaries.keys().cloned().collect();
 
-        let own_class = catalog.parsed(object).compiled.ok();
         let waiting_class = latest.waiting_for_health();
-        let canary = own_class.as_ref().and_then(|class| class.canary());
+        let canary = latest.compiled.as_ref().ok().and_then(|class| class.canary());
         let is_canary = |name: &str| {
             canary
                 .is_some_and(|canary| scope.namespace(name).is_some_and(|namespace| canary.matches(namespace.labels())))

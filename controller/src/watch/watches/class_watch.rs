@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use kube::{ResourceExt, api::DynamicObject, runtime::watcher::Event};
 use nsclass_reconcile::{
-    catalog::{has_finalizer, is_starting},
+    catalog::{has_finalizer, has_rollout, is_starting},
     rollout::RolloutState,
 };
 use nsclass_shared::{
@@ -29,7 +29,7 @@ struct ClassFingerprint {
     suspended: bool,
     /// Until when objects may be deleted without waiting.
     removals_allowed: Option<String>,
-    /// Which namespaces get which revision, if the class has `spec.rollout`.
+    /// Which namespaces get which revision, if the class has a rollout.
     rollout: Option<RolloutState>,
 }
 
@@ -48,13 +48,13 @@ impl ClassWatch {
             Event::Apply(class) => {
                 context.class_queue.add(&class.name_any());
                 selection::follow(context, &class.name_any(), Some(&class));
-                let affects_namespaces = self.record(&class);
+                let affects_namespaces = self.record(context, &class);
                 if affects_namespaces {
                     enqueue_users(context, &class.name_any());
                 }
             }
             Event::InitApply(class) => {
-                self.record(&class);
+                self.record(context, &class);
                 selection::follow(context, &class.name_any(), Some(&class));
                 self.relist.insert(class.name_any());
             }
@@ -83,16 +83,17 @@ impl ClassWatch {
     }
 
     /// Records the version of a class. Returns whether the change affects its namespaces.
-    fn record(&mut self, class: &DynamicObject) -> bool {
+    fn record(&mut self, context: &Context, class: &DynamicObject) -> bool {
         let name = class.name_any();
+        let has_rollout = has_rollout(&context.classes, class);
         let version = ClassFingerprint {
             uid: class.metadata.uid.clone().unwrap_or_default(),
             generation: class.metadata.generation.unwrap_or_default(),
             deleting: class.metadata.deletion_timestamp.is_some(),
             has_finalizer: has_finalizer(class),
-            starting: class.data["spec"].get("rollout").is_some() && is_starting(class),
+            starting: has_rollout && is_starting(class),
             suspended: is_suspended(class.annotations()),
-            rollout: rollout_state(class),
+            rollout: if has_rollout { rollout_state(class) } else { None },
             removals_allowed: class.annotations().get(names::ALLOW_REMOVALS_ANNOTATION).cloned(),
         };
 
@@ -108,9 +109,8 @@ impl ClassWatch {
     }
 }
 
-/// The state of the rollout without `ready_since`, or `None` if the class has no `spec.rollout`.
+/// The state of the rollout without `ready_since`.
 fn rollout_state(class: &DynamicObject) -> Option<RolloutState> {
-    class.data.pointer("/spec/rollout")?;
     let status = ClassStatus::of(class)?;
     let progress = status.rollout.clone().map(|progress| RolloutProgress { ready_since: None, ..progress });
     Some(RolloutState { progress, ..RolloutState::of(&status) })

@@ -334,11 +334,7 @@ spec:
                           maxLength: 1024
                           minLength: 1
               rollout:
-                description: >-
-                  How an edit of this class, or of a class that it includes, reaches the
-                  namespaces. Without it, all get it at once. With it, they get it in steps, and the others
-                  keep the previous revision until then. Changes of `rollout` and
-                  `namespaceSelector` apply at once.
+                description: "How an edit of this class, or of a class that it includes, reaches the namespaces. They get it in steps, and keep the previous revision until then. Without it, the class has the rollout of the first included class that has one. If there is none, or with `rollout: {}`, all get an edit at once. Changes of `rollout` and `namespaceSelector` apply at once."
                 type: object
                 properties:
                   canary:

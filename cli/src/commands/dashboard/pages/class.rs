@@ -25,7 +25,7 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
     let counts = Counts::of_class(view.cluster.of_class(name));
     let content = html! {
         (heading(view, name, class, false))
-        @for notice in of_class(name, class) {
+        @for notice in of_class(view.cluster, name, class) {
             (callout(notice.state.word(), &html! {
                 strong { (sentence(notice.advice.meaning)) }
                 p { (capital(notice.message)) }
@@ -87,7 +87,7 @@ fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
                     (number(updated.len())) " of " (count(updated.len() + behind.len(), "namespace"))
                     " have the latest revision" @if let Some(revision) = class.status.revision { ", " (revision) } "."
                 }
-                (steps(class))
+                (steps(view, name, class))
                 progress.halted[rolled_out.reason == Remark::RolloutHalted.as_str()] max=(updated.len() + behind.len()) value=(updated.len()) {}
                 // A halt or a pause has its own box above.
                 @if rolled_out.reason == Remark::RollingOut.as_str() { p.soft { (sentence(&rolled_out.message)) } }
@@ -122,8 +122,9 @@ fn show_all(view: &View<'_>, namespaces: &[&Namespace], filter: &[(&str, &str)])
 }
 
 /// All steps of the rollout, with a mark on the current one.
-fn steps(class: &Class) -> Markup {
-    let (Some(rollout), Some(progress)) = (&class.rollout, &class.status.rollout) else { return html! {} };
+fn steps(view: &View<'_>, name: &str, class: &Class) -> Markup {
+    let Some((_, rollout)) = view.cluster.rollout_of(name) else { return html! {} };
+    let Some(progress) = &class.status.rollout else { return html! {} };
     let shares = (1..).zip(&rollout.steps).map(|(step, share)| (step, json!(share).to_string().replace('"', "")));
     let canaries = rollout.canary.as_ref().map(|_| (0, "canaries".to_owned()));
     html! {

@@ -35,8 +35,9 @@ pub(super) fn note(class: &str, cluster: &Cluster, edit: &Edit, [now, next]: [&C
     let new = next.catalog.composed(&edited, guarded);
     let mut rollout = new.rollout.clone()?;
     // An apply does not remove the field that `nsclass rollout pause` has set.
-    if edited.data["spec"]["rollout"]["paused"].is_null() {
-        rollout.paused = is_paused(&stored);
+    let source = new.rollout_from().unwrap_or(class);
+    if next.catalog.get(source)?.data["spec"]["rollout"]["paused"].is_null() {
+        rollout.paused = now.catalog.get(source).is_some_and(|source| is_paused(&source));
     }
     let namespaces = namespaces_of(class, new.compiled.as_ref().ok()?.canary(), cluster, edit, next);
     if old_revision == revision || namespaces.is_empty() {
@@ -48,7 +49,7 @@ pub(super) fn note(class: &str, cluster: &Cluster, edit: &Edit, [now, next]: [&C
     rollout.canary.take_if(|_| is_return);
     let mut state = RolloutState::of(&status);
     state.revision = state.revision.or(Some(old_revision));
-    Some(Start { class, rollout: &rollout, revision, state, namespaces }.describe())
+    Some(Start { class, rollout_from: new.rollout_from(), rollout: &rollout, revision, state, namespaces }.describe())
 }
 
 /// A file lacks the defaults of the API server. Without them, a revert would look like a new revision.
@@ -88,6 +89,8 @@ fn namespaces_of(
 /// A class at the moment of its edit.
 struct Start<'a> {
     class: &'a str,
+    /// The included class whose rollout it has.
+    rollout_from: Option<&'a str>,
     rollout: &'a Rollout,
     revision: Revision,
     state: RolloutState,
@@ -97,11 +100,12 @@ struct Start<'a> {
 impl Start<'_> {
     fn describe(&self) -> String {
         let canaries = self.namespaces.iter().filter(|namespace| namespace.is_canary).count();
+        let of_source = self.rollout_from.map(|source| format!(" of NamespaceClass {source}")).unwrap_or_default();
         let way = match &self.step_sizes(false)[..] {
             [] if canaries == 0 => {
                 return format!(
                     "the rollout of NamespaceClass {} will halt before any namespace gets the change, because \
-                     spec.rollout.canary matches no namespace of the class. Label a canary, or run nsclass rollout promote",
+                     spec.rollout.canary{of_source} matches no namespace of the class. Label a canary, or run nsclass rollout promote",
                     self.class
                 );
             }
@@ -114,6 +118,8 @@ impl Start<'_> {
             _ => format!("to {} all at once", counted(self.namespaces.len(), "namespace")),
         };
         let mut sentences = vec![format!("a rollout delivers the change of NamespaceClass {} {way}", self.class)];
+        sentences
+            .extend(self.rollout_from.map(|source| format!("The spec.rollout of NamespaceClass {source} applies")));
         if self.rollout.paused {
             let waiting = self.namespaces.len() - self.step_sizes(true).iter().sum::<usize>();
             if waiting > 0 {

@@ -229,23 +229,3 @@ pub(crate) fn unfinished(class: &DynamicObject) -> Option<String> {
         class.name_any()
     ))
 }
-
-/// Warns if an edit reaches a class without a rollout through an included class that has one.
-pub(crate) fn skipped_rollout(class: &str, [now, next]: [&Classes<'_>; 2]) -> Option<String> {
-    let composed = |classes: &Classes<'_>, name: &str| {
-        Some(classes.catalog.composed(&*classes.catalog.get(name)?, &next.rules().settings.guarded))
-    };
-    let rolls_out = |part: &String| {
-        composed(now, part)
-            .zip(composed(next, part))
-            .is_some_and(|(old, new)| new.rollout.is_some() && old.revision != new.revision)
-    };
-    let part = next.catalog.included_in(class).into_iter().find(rolls_out)?;
-    if composed(next, class)?.rollout.is_some() {
-        return None;
-    }
-
-    Some(format!(
-        "NamespaceClass {class} skips the rollout of {part}: its namespaces get the change at once. Give it a spec.rollout of its own"
-    ))
-}

@@ -14,7 +14,7 @@ fn c80_a_removal_that_an_absent_kind_holds_back_is_named() {
 }
 
 #[test]
-fn c70_c78_a_class_that_skips_a_rollout_and_a_rollout_without_a_canary_are_named() {
+fn c70_c78_an_inherited_rollout_and_a_rollout_without_a_canary_are_named() {
     let base = |value: &str| {
         let mut item = map("a", &json!({ "v": value }));
         item["metadata"]["annotations"] = json!({ "nsclass.io/wait-for": "Ready" });
@@ -24,7 +24,7 @@ fn c70_c78_a_class_that_skips_a_rollout_and_a_rollout_without_a_canary_are_named
     assert_eq!(
         cluster.plan(&edit(base("2"))).notes,
         [
-            "NamespaceClass team skips the rollout of base: its namespaces get the change at once. Give it a spec.rollout of its own",
+            "a rollout delivers the change of NamespaceClass team to 2 namespaces all at once. The spec.rollout of NamespaceClass base applies",
             "nsclass.io/wait-for cannot halt the rollout of NamespaceClass base, because none of its namespaces is a canary",
         ]
     );

@@ -227,7 +227,7 @@ fn refuse_earlier_edit<'a>(facts: &Facts, history: &History<'a>, undo: &Undo<'a>
 
 /// With `rollout`, the first half of a change is an unfinished revision, which rule 1 skips.
 fn refuse_half_a_change<'a>(facts: &Facts, history: &History<'a>, undo: &Undo<'a>) -> Result<(), Refusal<'a>> {
-    if facts.classes.get(&facts.name).is_some_and(|class| class.data["spec"].get("rollout").is_some()) {
+    if facts.classes.rollout_source(&facts.name).is_some() {
         return Ok(());
     }
     let choice = |target| Choice { target, classes: facts.edited_since(target) };

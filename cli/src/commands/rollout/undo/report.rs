@@ -25,7 +25,6 @@ use super::{
     write::WriteOutcome,
 };
 use crate::{
-    classes::is_paused,
     commands::rollout::{appliers::notes_on_writers, revision::title},
     escape::one_line,
     output::{Output, Style},
@@ -230,9 +229,9 @@ pub(super) fn advice<'a>(
         let parts = undo.after.included_in(&name);
         let status = ClassStatus::of(&class).unwrap_or_default();
         let revision = undo.after.revision(&name);
-        if goes_in_steps(&class, &status, revision) {
-            if is_paused(&class) {
-                lines.push(format!("The rollout of {name} is paused. To go on, run nsclass rollout resume {name}"));
+        if undo.after.rollout_source(&name).is_some() && goes_in_steps(&status, revision) {
+            if let Some(source) = undo.after.paused_by(&name) {
+                lines.push(format!("The rollout of {name} is paused. To go on, run nsclass rollout resume {source}"));
             }
             let in_steps = format!("The undo reaches the namespaces of {name} in steps");
             let unfinished = histories.get(&*name).map(|history| undo.unfinished_edits(&name, history));
@@ -276,7 +275,7 @@ fn command_to_take_back<'a>(class: &str, history: &History<'a>, undo: &Undo<'a>)
 }
 
 /// Only the revision that last reached all namespaces comes back at once.
-fn goes_in_steps(class: &DynamicObject, status: &ClassStatus, revision: Revision) -> bool {
+fn goes_in_steps(status: &ClassStatus, revision: Revision) -> bool {
     let completed = status.rollout.as_ref().map(|progress| progress.previous).or(status.revision);
-    class.data["spec"].get("rollout").is_some() && completed != Some(revision)
+    completed != Some(revision)
 }

@@ -13,6 +13,7 @@ use jiff::Timestamp;
 use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
     api::{Host, NamespaceClassBinding},
+    class::rollout_source,
     config::Settings,
     names::{
         ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION,
@@ -23,7 +24,7 @@ use nsclass_shared::{
 use serde_json::{Value, json};
 
 use crate::{
-    catalog::{Catalog, ParsedClass, class_label, class_of, next_class, selecting},
+    catalog::{Catalog, ParsedClass, class_label, class_of, next_class, own_rollout, selecting},
     rollout::undo::UndoMark,
 };
 
@@ -96,13 +97,20 @@ impl Basis {
         let [cached_namespace, live_namespace] = [self, live]
             .map(|basis| basis.namespace.as_ref().map(|namespace| namespace_fingerprint(namespace, binding)));
         let is_same = |(name, class): (&String, &Option<Arc<DynamicObject>>)| {
-            live.classes
-                .get(name)
-                .is_some_and(|live| live.as_deref().map(class_fingerprint) == class.as_deref().map(class_fingerprint))
+            let has_rollout = self.has_rollout(name);
+            live.classes.get(name).is_some_and(|live| {
+                let [live, cached] =
+                    [live, class].map(|class| class.as_deref().map(|class| class_fingerprint(class, has_rollout)));
+                live == cached
+            })
         };
         cached_namespace == live_namespace
             && binding.map(version) == live.binding.as_deref().map(version)
             && self.classes.iter().all(is_same)
+    }
+
+    fn has_rollout(&self, class: &str) -> bool {
+        rollout_source(class, |name| self.classes.get(name)?.as_deref().map(own_rollout)).is_some()
     }
 
     /// The value for a merge patch of the class label, if the selectors say that it changes.
@@ -143,11 +151,11 @@ fn namespace_fingerprint(namespace: &WatchedNamespace, binding: Option<&Namespac
     json!([labels, metadata_fingerprint(namespace)])
 }
 
-fn class_fingerprint(class: &DynamicObject) -> (&Value, Value) {
+fn class_fingerprint(class: &DynamicObject, has_rollout: bool) -> (&Value, Value) {
     let spec = &class.data["spec"];
     let status = &class.data["status"];
     let progress = [&status["revision"], &status["rollout"]["previous"], &status["rollout"]["below"]];
-    (spec, json!([metadata_fingerprint(class), spec.get("rollout").map(|_| progress), UndoMark::of(class)]))
+    (spec, json!([metadata_fingerprint(class), has_rollout.then_some(progress), UndoMark::of(class)]))
 }
 
 fn metadata_fingerprint(object: &impl ResourceExt) -> Value {
