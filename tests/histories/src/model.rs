@@ -356,6 +356,15 @@ impl Model {
         is(class) || (is("base") && self.classes.get(class).is_some_and(|spec| spec.includes))
     }
 
+    /// The rollout of a class, or else that of the class that it includes (C70).
+    pub fn rollout(&self, class: &str) -> Rollout {
+        let Some(own) = self.classes.get(class) else { return Rollout::AtOnce };
+        match self.classes.get("base") {
+            Some(base) if own.includes && !own.rolls() => base.rollout,
+            _ => own.rollout,
+        }
+    }
+
     /// Whether a class has ever had this mistake.
     pub fn had(&self, mistake: Mistake) -> bool {
         let specs = self.revisions.values().flat_map(Classes::values);

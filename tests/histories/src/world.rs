@@ -278,9 +278,11 @@ impl World {
         match event {
             Event::Write(class, spec) => self.write(class, |_| Some(spec.clone())),
             Event::Orphan(class) => self.write(class, |spec| Some(Spec { orphans: true, ..spec? })),
-            Event::GoOn(class) => self.write(class, |spec| {
-                spec.filter(|spec| spec.rollout == Rollout::Halts).map(|spec| Spec { rollout: Rollout::GoesOn, ..spec })
-            }),
+            Event::GoOn(class) => {
+                if self.model.rollout(class) == Rollout::Halts {
+                    self.write(class, |spec| Some(Spec { rollout: Rollout::GoesOn, ..spec? }));
+                }
+            }
             Event::Delete(class) => {
                 self.operator.classes.change(class, |class| class.metadata.deletion_timestamp = Some(Time(now)));
                 self.model.classes.remove(class);

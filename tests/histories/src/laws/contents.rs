@@ -144,7 +144,7 @@ pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
         return;
     }
     let has_last = after.revision == world.last_revision(after.class());
-    let may_halt = model.classes[after.class()].rollout == Rollout::Halts;
+    let may_halt = model.rollout(after.class()) == Rollout::Halts;
     reconcile.law(Law::EditArrives, !has_last, may_halt && world.is_halted(after.class()));
     // Without its revision, a namespace keeps what it has until the rollout arrives (C71).
     if world.lacks_revision(after) {

@@ -135,7 +135,7 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
         let is_held = model.is_suspended(before.class()) || model.is_suspended(&before.bound) || !before.is_in_scope();
         let is_wanted = match parts(&model.classes, after.class()) {
             Some(parts) => {
-                let classes = if parts[0].1.rolls() {
+                let classes = if parts.iter().any(|(_, spec)| spec.rolls()) {
                     model.revision(after.class(), after.revision)
                 } else {
                     Some(&model.classes)

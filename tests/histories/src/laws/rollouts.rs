@@ -37,19 +37,20 @@ impl Failure {
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Reconcile { world, model, before, after, .. } = reconcile;
     past.failure = past.failure.after(before, after);
-    let Some(spec) = parts(&model.classes, after.class()).filter(|_| reconcile.applies).map(|parts| parts[0].1) else {
+    if !reconcile.applies || parts(&model.classes, after.class()).is_none() {
         return;
-    };
+    }
+    let rollout = model.rollout(after.class());
     // Only guardrails were applied, because the revision was deleted (C71).
     if after.revision.is_none() {
         return reconcile.law(Law::WholeRevision, true, world.lacks_revision(after));
     }
     let is_last = after.revision == world.last_revision(after.class());
-    reconcile.law(Law::EditAtOnce, !spec.rolls(), is_last);
+    reconcile.law(Law::EditAtOnce, rollout == Rollout::AtOnce, is_last);
     if before.bound == after.bound && before.revision.is_some() {
         let has_moved = before.revision != after.revision;
         reconcile.law(Law::NoRevisionInBetween, has_moved, is_last);
-        let is_halted = spec.rollout == Rollout::Halts && world.is_halted(after.class());
+        let is_halted = rollout == Rollout::Halts && world.is_halted(after.class());
         reconcile.law(Law::HaltReachesNoMore, is_halted && past.follows_class, !has_moved);
     }
 }
@@ -65,13 +66,14 @@ pub(super) fn check_class(
     halts: &mut BTreeMap<String, Halt>,
 ) {
     let model = &world.model;
-    let Some((spec, after)) = model.classes.get(class).zip(world.status(class)) else { return };
+    let Some((_, after)) = model.classes.get(class).zip(world.status(class)) else { return };
+    let rollout = model.rollout(class);
     let law = |law: Law, premise, conclusion| law.check(world, class, premise, conclusion);
     let is_whole = parts(&model.classes, class).is_some();
     let is_accepted = get_condition(&after.conditions, "Accepted").is_some_and(|it| it.status == "True");
     law(Law::Accepted, true, is_accepted == is_whole);
     let step = |status: &ClassStatus| (status.revision, status.rollout.as_ref().map(|it| (it.step, it.below)));
-    if !is_whole || (spec.rolls() && model.is_suspended(class)) {
+    if !is_whole || (rollout != Rollout::AtOnce && model.is_suspended(class)) {
         // A class without a status can resume from its history (C71).
         let has_status = before.is_some_and(|before| before.revision.is_some());
         law(Law::StoppedClassTakesNoStep, has_status, Some(step(&after)) == before.map(step));
@@ -85,8 +87,7 @@ pub(super) fn check_class(
         }
     }
 
-    let halt =
-        halts.remove(class).filter(|(revision, _)| *revision == after.revision && spec.rollout == Rollout::Halts);
+    let halt = halts.remove(class).filter(|(revision, _)| *revision == after.revision && rollout == Rollout::Halts);
     let mut failed = halt.map(|(_, failed)| failed).unwrap_or_default();
     let has_it = |view: &View| view.bound == class && view.revision == after.revision;
     failed.retain(|name| !(has_it(&pasts[name].view) && pasts[name].view.says("Ready", "True")));
@@ -100,7 +101,7 @@ pub(super) fn check_class(
     let Some(before) = before.filter(|it| it.revision == after.revision && it.rollout.is_some()) else { return };
     let members = || pasts.values().filter(|past| past.view.is_in_scope() && past.view.class() == class);
     let fails = |past: &Past| past.follows_class && past.view.bound == class && past.failure == Failure::New;
-    if spec.rollout == Rollout::Halts && members().any(|past| past.view.revision == after.revision && fails(past)) {
+    if rollout == Rollout::Halts && members().any(|past| past.view.revision == after.revision && fails(past)) {
         law(Law::FailureHalts, true, step(before) == step(&after));
     }
 }
