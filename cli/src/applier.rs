@@ -17,18 +17,6 @@ pub(crate) use handover::Handover;
 /// The beginnings of field managers that delete nothing on their own.
 const NOT_TOOLS: [&str; 4] = ["kubectl", "nsclass", "kube-controller-manager", "before-first-apply"];
 
-/// The field manager for the patches of an import. Flux removes what the managers of kubectl have set.
-pub(crate) const IMPORT_MANAGER: &str = "nsclass-import";
-/// A second holder of the same keys. It never applies anything else.
-pub(crate) const COPY_MANAGER: &str = "nsclass-import-copy";
-
-/// The commands that apply the output of an import in `FILE`. A server-side apply removes what only its own manager
-/// holds and its file lacks. With a second manager, a later patch of one key removes no other.
-pub(crate) fn apply_commands() -> [String; 2] {
-    let apply = "kubectl apply --server-side --field-manager";
-    [format!("{apply}={IMPORT_MANAGER} -f FILE"), format!("{apply}={COPY_MANAGER} -l nsclass.io/name -f FILE")]
-}
-
 /// A tool that applies manifests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
 pub(crate) enum Applier {

@@ -10,7 +10,7 @@ use clap_complete::Shell;
 use crate::{
     commands::{
         allow_removals::AllowRemovals, audit::Audit, check::Check, claim::Claim, dashboard::Dashboard,
-        explain::Explain, folder::FolderCommand, import::Import, licence::LicenceCommand, plan::Plan,
+        explain::Explain, folder::FolderCommand, import::Import, licence::LicenceCommand, move_in::MoveIn, plan::Plan,
         rbac_check::RbacCheck, release::Release, render::Render, rollout::Rollout, smoke::Smoke, suspend, usage::Usage,
         validate::Validate,
     },
@@ -34,7 +34,7 @@ pub(crate) struct Args {
 const GROUPS: [(&str, &[&str]); 3] = [
     ("Everyday", &["validate", "plan", "explain", "audit", "render", "rollout", "claim", "dashboard"]),
     ("Emergency", &["suspend", "resume", "allow-removals"]),
-    ("Set-up", &["check", "rbac-check", "import", "smoke", "release"]),
+    ("Set-up", &["check", "rbac-check", "import", "move-in", "smoke", "release"]),
 ];
 
 /// Lists the commands in groups, which clap cannot do.
@@ -153,6 +153,8 @@ pub(crate) enum Command {
         #[command(subcommand)]
         command: Import,
     },
+    /// Give existing namespaces the class label and the keys from an import
+    MoveIn(MoveIn),
     /// Check whether the controller has the permissions that classes need, and print missing roles
     RbacCheck(RbacCheck),
     /// Temporarily allow many namespaces to lose their objects at once

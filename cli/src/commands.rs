@@ -11,6 +11,7 @@ pub(crate) mod explain;
 pub(crate) mod folder;
 pub(crate) mod import;
 pub(crate) mod licence;
+pub(crate) mod move_in;
 pub(crate) mod plan;
 pub(crate) mod rbac_check;
 pub(crate) mod release;

@@ -42,6 +42,7 @@ mod installation;
 mod kuberc;
 mod leader;
 mod managers;
+mod namespace_keys;
 mod output;
 mod pages;
 mod permissions;
@@ -59,8 +60,8 @@ use clap::{Command as Definition, CommandFactory, FromArgMatches};
 
 use args::{Args, Command};
 use commands::{
-    allow_removals, audit, check, claim, dashboard, explain, folder, import, licence, plan, rbac_check, release,
-    render, rollout, smoke, suspend, usage, validate,
+    allow_removals, audit, check, claim, dashboard, explain, folder, import, licence, move_in, plan, rbac_check,
+    release, render, rollout, smoke, suspend, usage, validate,
 };
 
 /// With the allocator of glibc, `nsclass plan` took a third longer.
@@ -109,6 +110,7 @@ pub fn run(name: &'static str) -> ExitCode {
         Command::Resume(target) => suspend::run(&target, false, &mut out),
         Command::Claim { command } => claim::run(&command, &mut out),
         Command::Import { command } => import::run(&command, &mut out),
+        Command::MoveIn(command) => move_in::run(&command, &mut out),
         Command::RbacCheck(command) => rbac_check::run(&command, &mut out),
         Command::AllowRemovals(command) => allow_removals::run(&command, &mut out),
         Command::Release(command) => release::run(&command, &mut out),

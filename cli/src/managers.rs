@@ -9,7 +9,7 @@ use kube::{
 use nsclass_runtime::KeepManagedFields;
 use nsclass_shared::scope::WatchedNamespace;
 
-use crate::{applier::IMPORT_MANAGER, pages};
+use crate::pages;
 
 pub(crate) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
@@ -40,10 +40,4 @@ pub(crate) fn owners<'n>(live: &'n WatchedNamespace, path: &[&str]) -> Vec<&'n s
     let entries =
         live.managed_fields().iter().filter(|entry| entry.fields_v1.as_ref().is_some_and(|fields| owns(&fields.0)));
     entries.filter_map(|entry| entry.manager.as_deref()).collect()
-}
-
-/// The managers whose fields go if the patch of an import lacks them. kubectl first hands the fields of client-side
-/// applies to the manager of a server-side one.
-pub(crate) fn replaced_by_import(live: &WatchedNamespace) -> Vec<&str> {
-    [owners(live, &["annotations", LAST_APPLIED]), vec![IMPORT_MANAGER]].concat()
 }

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use kube::{
     Api, Client, ResourceExt,
-    api::{ApiResource, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams},
+    api::{ApiResource, DynamicObject, GroupVersionKind, ListParams},
 };
 use serde_json::{Value, json};
+
+use crate::{ControlPlane, Identity, Program, ScratchDir};
 
 /// The label of these namespaces. Its value is their prefix.
 pub const LABEL: &str = "example.com/platform";
@@ -85,18 +87,17 @@ pub async fn state(client: &Client, prefix: &str) -> Result<BTreeMap<String, Val
     Ok(all)
 }
 
-/// Applies the output of `nsclass import namespaces` under the field managers that it names.
+/// Applies the class in the output of `nsclass import namespaces`, and runs `nsclass move-in` for its keys.
 ///
 /// # Errors
-/// When the API server refuses the class or a patch.
-pub async fn apply(client: &Client, output: &str) -> Result<()> {
-    for object in serde_saphyr::from_multiple::<DynamicObject>(output)? {
-        let kind = GroupVersionKind::try_from(object.types.clone().unwrap_or_default())?;
-        let api = Api::<DynamicObject>::all_with(client.clone(), &ApiResource::from_gvk(&kind));
-        api.patch(&object.name_any(), &PatchParams::apply("nsclass-import"), &Patch::Apply(&object)).await?;
-        if kind.kind == "Namespace" {
-            api.patch(&object.name_any(), &PatchParams::apply("nsclass-import-copy"), &Patch::Apply(&object)).await?;
-        }
-    }
-    Ok(())
+/// When the API server refuses the class, or a namespace does not get its keys.
+pub async fn apply(cp: &ControlPlane, output: &str) -> Result<()> {
+    let (class, _) = output.split_once("\n---\n").context("the output has no keys")?;
+    cp.apply_yaml(class).await?;
+
+    let dir = ScratchDir::new("nsclass-keys-")?;
+    let file = dir.path().join("move.yaml");
+    std::fs::write(&file, output)?;
+    let move_in = Program::named("nsclass").args(["move-in", "-f"]).arg(&file);
+    move_in.env("KUBECONFIG", cp.kubeconfig("move-in", &Identity::Admin)?).exits_with(0).await.map(drop)
 }

@@ -31,6 +31,7 @@ const WITH_CLUSTER: &[(&str, &str)] = &[
     ("import kyverno", "--cluster -f @/objects.yaml"),
     ("import namespaces", ""),
     ("licence show", ""),
+    ("move-in", "-f @/keys.yaml"),
     ("plan", "-f @/objects.yaml"),
     ("rbac-check", ""),
     ("release", "--undo --dry-run --timeout=5m"),
@@ -58,6 +59,8 @@ const WITH_MANIFESTS: &[(&str, &str, i32, &str)] = &[
     ("render", "", 0, "123e4567"),
     ("validate", "", 0, ""),
 ];
+
+const KEYS: &str = "{ apiVersion: cli.nsclass.io/v1alpha1, kind: NamespaceKeys, metadata: { name: none, labels: { nsclass.io/name: team } } }";
 
 const OBJECTS: &str = "\
 apiVersion: nsclass.io/v1alpha1
@@ -98,6 +101,7 @@ impl Terminal {
         terminal.write("admin", terminal.admin.to_string())?;
         terminal.write("objects.yaml", OBJECTS)?;
         terminal.write("classless.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: { name: classless }\n")?;
+        terminal.write("keys.yaml", KEYS)?;
         terminal.write("folder/a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a, namespace: a }\n")?;
         terminal.write("kinds", "namespaceclasses nsclass.io/v1alpha1 false NamespaceClass\nclusterpolicies kyverno.io/v1 false ClusterPolicy\n")?;
         Ok(terminal)

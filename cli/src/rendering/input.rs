@@ -11,6 +11,7 @@ use serde_json::Value;
 use super::Mode;
 use crate::{
     input::{self, Document, Recursion, all_shown as shown},
+    namespace_keys,
     output::print_warning,
 };
 
@@ -56,7 +57,7 @@ impl Input {
             .as_ref()
             .unwrap_or(&class_documents)
             .iter()
-            .partition(|document| document.value["kind"] == "Namespace");
+            .partition(|document| document.value["kind"] == "Namespace" || namespace_keys::is_keys(document));
         for document in other_documents {
             if document.value["kind"].as_str().is_some_and(|kind| kind.eq_ignore_ascii_case("Namespace")) {
                 print_warning(&format!(

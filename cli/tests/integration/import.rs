@@ -91,15 +91,23 @@ fn import_teams(more: &[&str]) -> Output {
 }
 
 #[test]
-fn c93_an_import_from_files_prints_the_import_from_the_cluster_and_no_command_for_its_patches() {
-    let output = import_teams(&["-l", "!old", "--name", "team", "--shared", "Group:on call", "--applier", "argocd"]);
+fn c93_an_import_prints_no_manifest_of_a_namespace() {
+    let output = import_teams(&["-o", "json"]);
 
-    let [manifests, report] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
-    let expected = "  nsclass import namespaces --cluster -f teams.json -l '!old' --name team --shared 'Group:on call' \
-                    --applier argocd > FILE";
-    assert_eq!(report.lines().last(), Some(expected));
-    assert!(!report.contains("kubectl apply"), "{report}");
-    assert!(!manifests.contains("kubectl apply"), "{manifests}");
+    let printed: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let kinds: Value = printed["items"].as_array().unwrap().iter().map(|item| item["kind"].clone()).collect();
+    assert_eq!(kinds, json!(["NamespaceClass", "NamespaceKeys", "NamespaceKeys", "NamespaceKeys"]));
+}
+
+#[test]
+fn c93_render_reads_the_keys_of_an_import() {
+    let imported = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&imported, import_teams(&[]).stdout).unwrap();
+
+    let output = Command::new(env!("CARGO_BIN_EXE_nsclass")).args(["render", "-f"]).arg(imported.path()).output();
+
+    let objects = String::from_utf8(output.unwrap().stdout).unwrap();
+    assert_eq!(objects.matches("name: on call").count(), 3, "{objects}");
 }
 
 #[test]

@@ -40,10 +40,9 @@ pub async fn play(demo: &Demo<'_>, plane: &ControlPlane) -> Result<()> {
     ensure!(plan.contains(summary), "{plan}");
     demo.screen.tick(summary);
 
-    demo.screen.command("kubectl apply --server-side --field-manager=nsclass-import -f move.yaml");
-    demo.screen
-        .command("kubectl apply --server-side --field-manager=nsclass-import-copy -l nsclass.io/name -f move.yaml");
-    hand_kept::apply(&plane.admin(), &manifests).await?;
+    demo.screen.command("sed '/^---$/,$d' move.yaml | kubectl apply --server-side -f -");
+    demo.screen.command("nsclass move-in -f move.yaml");
+    hand_kept::apply(plane, &manifests).await?;
     demo.check("all four namespaces are ready", async || {
         for team in TEAMS {
             let ready = ready(&demo.cluster.binding(&format!("{PREFIX}-{team}")).await?.context("no binding")?)?;

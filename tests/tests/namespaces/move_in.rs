@@ -3,11 +3,11 @@
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::{
-    Api,
+    Api, ResourceExt,
     api::{ListParams, Patch, PatchParams},
 };
 use nsclass_testkit::{
-    Identity, ScratchDir, World, assets, eventually,
+    Identity, Program, ScratchDir, World, assets, eventually,
     hand_kept::{self, LABEL, TEAMS},
 };
 use serde_json::{Value, json};
@@ -63,7 +63,7 @@ async fn c93_c94_the_cluster_and_its_files_give_a_class_that_changes_nothing() -
     let asked = world.cp.audit().since(mark).await?.by_agent("nsclass/").filter(|it| it.namespace.starts_with(&prefix));
     ensure!(asked.writes().is_empty(), "{asked}");
 
-    hand_kept::apply(&world.client(), &from_files).await?;
+    hand_kept::apply(world.cp, &from_files).await?;
     all_ready(&world, &prefix).await?;
     let after = hand_kept::state(&world.client(), &prefix).await?;
     ensure!(after == before, "{before:#?}\n{after:#?}");
@@ -71,65 +71,75 @@ async fn c93_c94_the_cluster_and_its_files_give_a_class_that_changes_nothing() -
     says(&again.to_string(), &["choose another --name"])
 }
 
+/// Imports the namespaces of [`create_releases`] into `move.yaml`, and returns that file.
+async fn import_releases(world: &Stage, dir: &ScratchDir) -> Result<String> {
+    let selector = create_releases(world).await?;
+    let import = ["import", "namespaces", "-l", &selector, "--name", &world.name("std")];
+    let (_, output) = nsclass(world.cp, &Identity::Admin, &import).await?;
+
+    let file = dir.path().join("move.yaml");
+    std::fs::write(&file, output)?;
+    Ok(file.display().to_string())
+}
+
 #[tokio::test]
-async fn c93_kubectl_removes_no_key_with_a_patch_unless_the_plan_says_so() -> Result<()> {
-    let (world, dir) = (Stage::open("c93-keys").await?, ScratchDir::new("nsclass-move-in-")?);
-    let (kubeconfig, level) =
-        (world.cp.kubeconfig("c93-keys", &Identity::Admin)?, "pod-security.kubernetes.io/enforce");
-    let (path, names) = (dir.path().join("file.yaml"), ["a", "b"].map(|short| world.name(short)));
-    let (file, selector) = (path.to_str().context("a path")?, format!("group={}", names[0]));
-    let kubectl = |arguments: &[&str], text: &str| {
-        std::fs::write(file, text)?;
-        let mut kubectl = std::process::Command::new(assets::find(&assets::KUBECTL)?.join("kubectl"));
-        kubectl.env("HOME", dir.path());
-        let done = kubectl.env("KUBECONFIG", &kubeconfig).args(arguments).args(["-f", file]).output()?;
-        ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
-        Ok(())
-    };
-    let manifests = |labels: Value| -> String {
-        let of = |name: &String| {
-            let namespace =
-                json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name, "labels": labels } });
-            let metadata = json!({ "name": "app", "namespace": name });
-            format!("{namespace}\n{}\n", json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata }))
-        };
-        names.iter().map(of).collect()
-    };
-    let run = async |arguments: &[&str]| nsclass(world.cp, &Identity::Admin, arguments).await;
-    let plan = ["plan", "--adopt", "--fail-on", "removals", "-f", file];
-    kubectl(&["apply"], &manifests(json!({ "group": names[0], level: "restricted" })))?;
+async fn c93_kubectl_deletes_no_namespace_with_the_output_of_an_import() -> Result<()> {
+    let (world, dir) = (Stage::open("c93-delete").await?, ScratchDir::new("nsclass-move-in-")?);
+    let file = import_releases(&world, &dir).await?;
 
-    // The files are older than the cluster.
-    std::fs::write(file, manifests(json!({ "group": names[0] })))?;
-    let (_, patches) = run(&["import", "namespaces", "--name", &world.name("std"), "-f", file]).await?;
-    std::fs::write(file, patches)?;
-    let (code, said) = run(&plan).await?;
-    ensure!(code == 3 && said.contains(&format!("{level} (from {})", names.join(", "))), "{code}: {said}");
+    let mut kubectl = std::process::Command::new(assets::find(&assets::KUBECTL)?.join("kubectl"));
+    kubectl.env("HOME", dir.path()).env("KUBECONFIG", world.cp.kubeconfig("c93-delete", &Identity::Admin)?);
+    let refused = kubectl.args(["delete", "--wait=false", "-f", &file]).output()?;
 
-    // The second import finds the keys under the manager of the first. After both commands, a patch of one key is harmless.
-    for class in ["first", "second"] {
-        let import = ["import", "namespaces", "--name", &world.name(class), "-l", &selector];
-        let patches = run(&import).await?.1;
-        // Without their class, the objects stay free for the next import.
-        let patches = patches.split_once("\n---\n").context("no patches")?.1;
-        kubectl(&["apply", "--server-side", "--field-manager=nsclass-import"], patches)?;
-        if class == "second" {
-            kubectl(
-                &["apply", "--server-side", "--field-manager=nsclass-import-copy", "-l", "nsclass.io/name"],
-                patches,
-            )?;
-            let metadata = json!({ "name": names[0], "annotations": { "var.nsclass.io/one": "1" } });
-            let small = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata });
-            kubectl(&["apply", "--server-side", "--field-manager=nsclass-import"], &small.to_string())?;
-        }
-        let labels = world.namespaces().get(&names[0]).await?.metadata.labels.unwrap_or_default();
-        ensure!([level, "group", "nsclass.io/name"].iter().all(|key| labels.contains_key(*key)), "{labels:?}");
-        let last = "kubectl.kubernetes.io/last-applied-configuration";
-        let back = json!({ "metadata": { "labels": { "nsclass.io/name": null }, "annotations": { last: null } } });
-        for name in &names {
-            world.namespaces().patch(name, &PatchParams::default(), &Patch::Merge(&back)).await?;
-        }
+    says(&String::from_utf8(refused.stderr)?, &["no matches for kind \"NamespaceKeys\""])?;
+    for team in TEAMS {
+        ensure!(world.namespaces().get(&world.name(team)).await?.metadata.deletion_timestamp.is_none(), "{team}");
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c93_a_namespace_gets_label_and_keys_in_one_write_that_removes_nothing() -> Result<()> {
+    let (world, dir) = (Stage::open("c93-one-write").await?, ScratchDir::new("nsclass-move-in-")?);
+    let file = import_releases(&world, &dir).await?;
+    let name = world.name("search");
+    let before = world.namespaces().get(&name).await?;
+    let mark = world.mark().await?;
+
+    // The second run finds nothing to do.
+    for _ in 0..2 {
+        let (code, said) = nsclass(world.cp, &Identity::Admin, &["move-in", "-f", &file]).await?;
+        ensure!(code == 0, "{said}");
+    }
+
+    let writes = world.cp.audit().since(mark).await?.by_agent("nsclass/").writes().named(&name);
+    ensure!(writes.len() == 1, "{writes}");
+    let after = world.namespaces().get(&name).await?;
+    let mut expected = before;
+    expected.labels_mut().insert("nsclass.io/name".to_owned(), world.name("std"));
+    expected.annotations_mut().insert("var.nsclass.io/team".to_owned(), "search".to_owned());
+    ensure!((after.labels(), after.annotations()) == (expected.labels(), expected.annotations()), "{after:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c93_an_old_file_gives_no_old_access() -> Result<()> {
+    let (world, dir) = (Stage::open("c93-old").await?, ScratchDir::new("nsclass-move-in-")?);
+    let file = import_releases(&world, &dir).await?;
+    hand_kept::apply(world.cp, &std::fs::read_to_string(&file)?).await?;
+    let name = world.name("search");
+    let other_team = json!({ "metadata": { "annotations": { "var.nsclass.io/team": "red" } } });
+    world.ready("search", "std").await?;
+    world.namespaces().patch(&name, &PatchParams::default(), &Patch::Merge(other_team)).await?;
+    admits_only(&world, "search", "red").await?;
+
+    let (_, plan) = nsclass(world.cp, &Identity::Admin, &["plan", "-f", &file]).await?;
+    let move_in = Program::named("nsclass").args(["move-in", "-f", &file]);
+    let said = move_in.env("KUBECONFIG", world.cp.kubeconfig("c93-old", &Identity::Admin)?).exits_with(1).await?;
+
+    says(&plan, &[&format!("nsclass move-in skips {name}: var.nsclass.io/team has another value there")])?;
+    says(&said, &[&format!("namespace {name}: var.nsclass.io/team has another value there"), "3 had them already"])?;
+    ensure!(world.namespaces().get(&name).await?.annotations()["var.nsclass.io/team"] == "red");
     Ok(())
 }
 
@@ -177,7 +187,7 @@ async fn c93_the_class_from_a_chart_serves_a_new_team_with_one_key() -> Result<(
     let import = ["import", "namespaces", "-l", &selector, "--name", &world.name("std")];
     let (_, output) = nsclass(world.cp, &Identity::Admin, &import).await?;
 
-    hand_kept::apply(&world.client(), &output).await?;
+    hand_kept::apply(world.cp, &output).await?;
     for team in TEAMS {
         world.ready(team, "std").await?;
         admits_only(&world, team, team).await?;
@@ -207,7 +217,7 @@ async fn c60_c93_the_list_of_an_optional_role_binding_is_its_only_key() -> Resul
     }
     let import = ["import", "namespaces", "-l", &selector, "--name", &world.name("std")];
     let (_, output) = nsclass(world.cp, &Identity::Admin, &import).await?;
-    hand_kept::apply(&world.client(), &output).await?;
+    hand_kept::apply(world.cp, &output).await?;
     world.ready("search", "std").await?;
     let set_groups = async |groups: &str| {
         let patch = Patch::Merge(json!({ "metadata": { "annotations": { "var.nsclass.io/audit-groups": groups } } }));
@@ -250,7 +260,7 @@ async fn c94_the_guide_writes_namespaces_without_what_helm_or_the_controller_has
     let import = ["import", "namespaces", "-l", &selector, "--name", &world.name("std")];
     let (_, output) = nsclass(world.cp, &Identity::Admin, &import).await?;
     let with_label = output.replacen("\nspec:\n", "\nspec:\n  namespaceMetadata: { labels: { mesh: enabled } }\n", 1);
-    hand_kept::apply(&world.client(), &with_label).await?;
+    hand_kept::apply(world.cp, &with_label).await?;
     for team in TEAMS {
         world.ready(team, "std").await?;
     }

@@ -35,12 +35,11 @@ mod write;
 
 use std::{
     collections::{BTreeMap, HashSet},
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::ExitCode,
 };
 
 use anyhow::{Result, ensure};
-use clap::ValueEnum;
 use nsclass_shared::{
     scope::Selector,
     validity::{is_dns_subdomain, is_label_value},
@@ -49,8 +48,6 @@ use serde_json::{Value, json};
 
 use crate::{
     applier::Applier,
-    connection,
-    escape::shell,
     input,
     output::{Output, Style},
     words,
@@ -61,6 +58,10 @@ use proof::Import;
 use sharing::Shared;
 
 const DEFAULT_NAME: &str = "imported";
+
+/// The comment between the class and the keys.
+const ABOUT_KEYS: &str =
+    "# kubectl refuses the documents below. To set these keys, run nsclass move-in -f FILE. For Git, use --write.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -80,7 +81,7 @@ Examples:
   kustomize build | nsclass import namespaces -f - > move.yaml
   nsclass import namespaces --cluster -R -f namespaces/ --write > class.yaml
 
-The class and a patch for each Namespace are printed to standard output, and a report to standard error. Nothing \
+The class and the keys of each namespace are printed to standard output, and a report to standard error. nsclass move-in sets these keys. Nothing \
 is changed without --write, and the operator need not be installed. The guide has all steps in \"Move existing \
 namespaces in\".
 
@@ -112,7 +113,7 @@ pub(crate) struct Namespaces {
     /// argocd
     #[arg(long = "applier", value_enum, value_name = "TOOL", value_delimiter = ',')]
     appliers: Vec<Applier>,
-    /// Put the class label and the keys into the Namespace manifests in the files, instead of printing patches
+    /// Put the class label and the keys into the Namespace manifests in the files, instead of printing them
     #[arg(long, requires = "files")]
     write: bool,
 }
@@ -121,31 +122,9 @@ impl Namespaces {
     fn reads_cluster(&self) -> bool {
         self.cluster || self.files.is_empty()
     }
-
-    /// The command for the same import from the cluster. Standard input cannot be read again.
-    fn for_cluster(&self) -> String {
-        let mut command = "nsclass import namespaces".to_owned();
-        if self.files.iter().all(|file| file != Path::new("-")) {
-            command.extend([" --cluster", &input::flags(&self.files, self.recursion)]);
-        }
-
-        let mut flags: Vec<(&str, String)> = Vec::new();
-        flags.extend(self.selector.iter().map(|selector| ("-l", selector.to_string())));
-        flags.extend(self.kinds.iter().map(|kind| ("--kind", kind.clone())));
-        if self.name != DEFAULT_NAME {
-            flags.push(("--name", self.name.clone()));
-        }
-        flags.extend(self.shared.iter().map(|name| ("--shared", name.clone())));
-        let appliers = self.appliers.iter().filter_map(ValueEnum::to_possible_value);
-        flags.extend(appliers.map(|applier| ("--applier", applier.get_name().to_owned())));
-
-        command.extend(flags.iter().map(|(flag, value)| format!(" {flag} {}", shell(value))));
-        command.extend(connection::same_cluster().iter().map(|flag| format!(" {}", shell(flag))));
-        command
-    }
 }
 
-/// Prints the class, the patches and the report.
+/// Prints the class, the keys and the report.
 pub(crate) fn run(command: &Namespaces, out: &mut Output) -> Result<ExitCode> {
     let Namespaces { name, kinds, .. } = command;
     ensure!(
@@ -167,9 +146,6 @@ pub(crate) fn run(command: &Namespaces, out: &mut Output) -> Result<ExitCode> {
     ensure_plain_manifests(&files, &import)?;
 
     let mut report = report::Report::of(&platform, &import, name);
-    if !command.reads_cluster() {
-        report.cluster_command = Some(command.for_cluster());
-    }
     if let Some(input::Skipped { file, .. }) = skipped.iter().find(|skipped| files::may_change_others(skipped)) {
         let doubt =
             format!("{file} is not YAML, and may change your manifests. If it does not, import without its directory.");
@@ -179,14 +155,9 @@ pub(crate) fn run(command: &Namespaces, out: &mut Output) -> Result<ExitCode> {
 
     if command.write && !import.items.is_empty() {
         report.written = Some(write::write(&files, &platform.places, &mut patches)?);
-        // The output is committed, and a patch must never be.
+        // The output is committed, and no cluster accepts the documents with keys.
         let without_manifest: Vec<String> = std::mem::take(&mut patches).into_keys().collect();
         report.lacks_manifests(&without_manifest);
-    }
-    for place in &import.places {
-        if let Some(patch) = patches.get_mut(&place.name) {
-            platform.keep_client_side(place, patch);
-        }
     }
 
     print(&import, &patches, &report, out)?;
@@ -236,9 +207,8 @@ fn print(
     if let Some(class) = class {
         out.line(class.text.trim_end())?;
     }
-    let about_patches = class::about_patches(report.cluster_command.is_none());
     for (index, patch) in patches.values().enumerate() {
-        out.line(if index == 0 { format!("---\n{about_patches}") } else { "---".to_owned() })?;
+        out.line(if index == 0 { format!("---\n{ABOUT_KEYS}") } else { "---".to_owned() })?;
         out.line(nsclass_manifests::edit::new_file(patch).trim_end())?;
     }
 

@@ -4,6 +4,7 @@ mod adoption;
 pub(super) mod base;
 pub(super) mod cluster;
 pub(super) mod files;
+mod keys;
 pub(super) mod listed;
 pub(super) mod manifests;
 mod plain;

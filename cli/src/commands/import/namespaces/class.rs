@@ -30,7 +30,7 @@ use super::{
     votes::is_frequent,
 };
 use crate::{
-    applier::{Applier, apply_commands, has_options},
+    applier::{Applier, has_options},
     input,
 };
 
@@ -123,22 +123,6 @@ fn annotate(item: &mut Item<'_>, appliers: &BTreeSet<Applier>) {
     if let Some(condition) = item.when.condition(reference) {
         metadata["annotations"][WHEN_ANNOTATION] = json!(condition);
     }
-}
-
-/// The comment above the patches.
-pub(super) fn about_patches(has_read_cluster: bool) -> String {
-    let [first, second] = apply_commands();
-    let usage = if has_read_cluster {
-        format!("Apply them with both commands:\n#   {first}\n#   {second}")
-    } else {
-        "They were made from files, so do not apply them:\n# they can remove labels of the live Namespaces. Import from \
-         the cluster instead."
-            .to_owned()
-    };
-    format!(
-        "# The Namespaces below are patches. {usage}\n\
-         # Never commit them: pruning a second manifest deletes its namespace. For Git, use --write."
-    )
 }
 
 impl Class {

@@ -18,7 +18,7 @@ use nsclass_shared::{
     scope::{Selector, WatchedNamespace},
     text::counted,
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{
     files::is_literal,
@@ -27,10 +27,7 @@ use super::{
     read::Source,
     stored::stored,
 };
-use crate::{
-    applier::{Applier, other_managers},
-    managers::{LAST_APPLIED, owners, replaced_by_import},
-};
+use crate::applier::{Applier, other_managers};
 
 /// Kind and name of what Kubernetes and its distributions put into every namespace, apart from `ConfigMap`s.
 const BUILT_IN_OBJECTS: [[&str; 2]; 2] = [["ServiceAccount", "default"], ["ResourceQuota", "gke-resource-quotas"]];
@@ -130,46 +127,6 @@ impl Platform {
     pub(super) fn choose(&mut self, appliers: &[Applier]) {
         self.appliers = appliers.iter().copied().collect();
         self.assumed = self.appliers.clone();
-    }
-
-    /// Copies existing metadata of a Namespace into the patch that gives it the class.
-    ///
-    /// Applying the patch removes the fields that a client-side apply or an earlier import has set, unless the patch
-    /// repeats them.
-    pub(super) fn keep_client_side(&self, place: &Place, patch: &mut Value) {
-        let metadata = json!(place.namespace.metadata);
-        let client_side = self.applied_client_side(&metadata);
-        let replaced_managers = replaced_by_import(&place.namespace);
-        let would_be_removed = |path: &[&str]| {
-            let applied_value = path.iter().fold(&client_side, |parent, key| &parent[key]);
-            !applied_value.is_null()
-                || owners(&place.namespace, path).iter().any(|owner| replaced_managers.contains(owner))
-        };
-
-        for map in ["labels", "annotations"] {
-            for (key, value) in metadata[map].as_object().into_iter().flatten() {
-                let must_repeat = key == LAST_APPLIED || would_be_removed(&[map, key]);
-                if must_repeat && patch["metadata"][map].get(key).is_none() {
-                    patch["metadata"][map][key] = value.clone();
-                }
-            }
-        }
-        for list in ["finalizers", "ownerReferences"] {
-            if metadata[list].is_array() && would_be_removed(&[list]) {
-                patch["metadata"][list] = metadata[list].clone();
-            }
-        }
-    }
-
-    /// The part of a Namespace's metadata that a client-side apply may have set, or null.
-    fn applied_client_side(&self, metadata: &Value) -> Value {
-        match metadata["annotations"][LAST_APPLIED].as_str() {
-            Some(text) => serde_json::from_str::<Value>(text).unwrap_or_default()["metadata"].clone(),
-            // A live Namespace would have the annotation, and Flux always applies on the server.
-            None if self.is_live || self.appliers == [Applier::Flux].into() => Value::Null,
-            // Files do not say how they are applied, so every field counts.
-            None => metadata.clone(),
-        }
     }
 }
 

@@ -26,6 +26,7 @@ use super::{
     stored::is_unchanged,
 };
 use crate::{
+    namespace_keys,
     output::progress,
     preview::{
         classes::{Classes, Environment},
@@ -104,10 +105,10 @@ impl<'p> Import<'p> {
         self.class.object["spec"]["inputs"][input_name(&key.name)]["required"] == true
     }
 
-    /// The patch for each Namespace. The class label never comes without the keys, because a missing list has no
+    /// The document with the keys of each namespace. The class label never comes without the keys, because a missing list has no
     /// subjects.
     pub(super) fn patches(&self, class: &str) -> BTreeMap<String, Value> {
-        let patch = |place| json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": self.metadata(place, class) });
+        let patch = |place| namespace_keys::document(&self.metadata(place, class));
         self.places.iter().map(|place| (place.name.clone(), patch(place))).collect()
     }
 

@@ -30,7 +30,7 @@ use super::{
     votes::{readable, tally},
 };
 use crate::{
-    applier::{Handover, apply_commands},
+    applier::Handover,
     escape::{one_line, shell},
     output::{Output, Style},
 };
@@ -69,9 +69,6 @@ pub(super) struct Report {
     adds_options: bool,
     /// The files that `--write` has changed.
     pub(super) written: Option<Vec<String>>,
-    /// The same import from the cluster, if this one has read only files.
-    #[serde(skip)]
-    pub(super) cluster_command: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -178,7 +175,6 @@ impl Report {
             notes: notes(platform, import, &handover),
             adds_options: handover.adds_options(),
             written: None,
-            cluster_command: None,
         }
     }
 
@@ -195,12 +191,12 @@ impl Report {
         }
         let names = first_few(names, ", ");
         self.notes.push(format!(
-            "No manifest for {names}; a run without --write prints the patches. If an overlay or Flux makes these \
+            "No manifest for {names}; a run without --write prints their keys. If an overlay or Flux makes these \
              namespaces from a file that was written, they inherit its keys: do not commit it."
         ));
     }
 
-    pub(super) fn text(&self, has_patches: bool, out: &Output) -> String {
+    pub(super) fn text(&self, has_keys: bool, out: &Output) -> String {
         let mut lines = vec![self.headline()];
         if !self.not_taken_over.is_empty() {
             let kinds: Vec<String> = self.not_taken_over.iter().map(Remainder::text).collect();
@@ -247,7 +243,7 @@ impl Report {
         lines.extend(self.for_new_namespaces().chain(self.notes.iter().cloned()).map(|note| one_line(&note)));
         lines.extend(self.advice());
         if self.namespaces > 0 {
-            lines.extend(self.next_steps(has_patches));
+            lines.extend(self.next_steps(has_keys));
         }
         lines.join("\n")
     }
@@ -340,7 +336,7 @@ impl Report {
         fits_badly.then(|| advice.to_owned())
     }
 
-    fn next_steps(&self, has_patches: bool) -> Vec<String> {
+    fn next_steps(&self, has_keys: bool) -> Vec<String> {
         let count = |role| self.must_stay.iter().filter(|manifest| manifest.role == role).count();
         let mut lines = vec![format!(
             "Must stay in Git: {}, {} and {}. With -o json, mustStay lists them.",
@@ -357,23 +353,13 @@ impl Report {
             lines.push(format!("Wrote the keys into {}.", counted(files.len(), "file")));
         }
 
-        if has_patches && let Some(command) = &self.cluster_command {
-            lines.extend([
-                "Do not apply these patches. They were made from files, and can remove labels of the live Namespaces."
-                    .to_owned(),
-                "Next, import from the cluster. If the Namespaces are in Git, use --write on their files.".to_owned(),
-                format!("  {command} > FILE"),
-            ]);
-            return lines;
-        }
-
         lines.push("Next, with the output in FILE and the operator installed:".to_owned());
         lines.push("  nsclass rbac-check -f FILE --for-apply | kubectl apply -f -".to_owned());
         let written_files = if self.written.is_some() { " -R -f DIRECTORY" } else { "" };
         lines.push(format!("  nsclass plan --adopt -f FILE{written_files}"));
-        if has_patches {
-            let [first, second] = apply_commands();
-            lines.extend([format!("  {first}   # do not commit the patches"), format!("  {second}")]);
+        if has_keys {
+            lines.push("  sed '/^---$/,$d' FILE | kubectl apply --server-side -f -   # only the class".to_owned());
+            lines.push("  nsclass move-in -f FILE".to_owned());
         } else {
             lines.push("  Apply the class, and then commit the changed files.".to_owned());
         }

@@ -251,8 +251,8 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
     Next, with the output in FILE and the operator installed:
       nsclass rbac-check -f FILE --for-apply | kubectl apply -f -
       nsclass plan --adopt -f FILE
-      kubectl apply --server-side --field-manager=nsclass-import -f FILE   # do not commit the patches
-      kubectl apply --server-side --field-manager=nsclass-import-copy -l nsclass.io/name -f FILE
+      sed '/^---$/,$d' FILE | kubectl apply --server-side -f -   # only the class
+      nsclass move-in -f FILE
     ");
     let stays =
         |role: &str| report["mustStay"].as_array().unwrap().iter().filter(|manifest| manifest["role"] == role).count();
@@ -294,48 +294,6 @@ fn c93_labels_and_annotations_are_reproduced_like_other_fields() {
             patches[name]["metadata"]["annotations"].as_object().unwrap().values().cloned().collect::<Value>()
         };
         assert_eq!([values("a"), values("d")], [json!(["arn-97"]), json!([format!("{kind}/app")])], "{case}");
-    }
-}
-
-#[test]
-fn c93_a_patch_repeats_what_a_client_side_apply_can_have_set() {
-    struct Case {
-        name: &'static str,
-        uid: Value,
-        annotations: Value,
-        expected: Value,
-    }
-    let last = "kubectl.kubernetes.io/last-applied-configuration";
-    let applied = namespace("a", &json!({ "enforce": "old" })).to_string();
-
-    for Case { name, uid, annotations, expected } in [
-        Case {
-            name: "a live namespace repeats the keys of its last apply",
-            uid: json!("1"),
-            annotations: json!({ last: applied }),
-            expected: json!({ "labels": { "enforce": "new" }, "annotations": { last: applied } }),
-        },
-        Case {
-            name: "a live namespace without such an apply repeats nothing",
-            uid: json!("1"),
-            annotations: json!({ "owner": "ann" }),
-            expected: Value::Null,
-        },
-        Case {
-            name: "a manifest repeats all its keys",
-            uid: Value::Null,
-            annotations: json!({}),
-            expected: json!({ "labels": { "enforce": "new", "other": "x" } }),
-        },
-    ] {
-        let mut own = namespace("a", &json!({ "enforce": "new", "other": "x" }));
-        own["metadata"]["uid"] = uid;
-        own["metadata"]["annotations"] = annotations;
-        let source = read::Source { namespaces: vec![serde_json::from_value(own).unwrap()], ..Default::default() };
-        let platform = Platform::new(source, &Selector::default(), "team").unwrap();
-        let mut patch = json!({});
-        platform.keep_client_side(&platform.places[0], &mut patch);
-        assert_eq!(patch["metadata"], expected, "{name}");
     }
 }
 

@@ -48,7 +48,8 @@ pub(super) fn write(input: &Files<'_>, places: &[Place], patches: &mut BTreeMap<
             parts.entry(document.range().start).or_default().push((document, patch));
         }
     }
-    let remedy = "to read the directories within a directory, add -R; to get patches, leave out --write";
+    let remedy =
+        "to read the directories within a directory, add -R; to get the keys for nsclass move-in, leave out --write";
     ensure!(!files.is_empty(), "the files have no manifest of these namespaces, so nothing was written; {remedy}");
 
     let mut edited_files = Vec::new();

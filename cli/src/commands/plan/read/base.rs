@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 
-use super::{Request, adoption, manifests, plain, rest, sides::Sides};
+use super::{Request, adoption, keys, manifests, plain, rest, sides::Sides};
 use crate::{
     commands::plan::{
         change::{Edit, Input},
@@ -27,7 +27,7 @@ pub(crate) fn read(request: &Request<'_>) -> Result<Base> {
     let sides = Sides::read(request)?;
     let environment = sides.environment(request)?;
     let old_namespaces = sides.base.namespaces()?;
-    let new_namespaces = sides.new.namespaces()?;
+    let new_namespaces = keys::set_in_files(&sides.new.keys, &old_namespaces, sides.new.namespaces()?);
     let mut cluster = rest::settle(sides.base.objects()?, &old_namespaces, &environment);
 
     let mut edit = Edit { changed: sides.new.objects()?, ..Edit::default() };

@@ -6,7 +6,7 @@ use anyhow::Result;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use super::{Request, files::Files, manifests};
+use super::{Request, files::Files, keys, manifests};
 use crate::{
     commands::plan::change::{Cluster, Edit, Input, homes},
     preview::{classes::Classes, existing::ExistingObjects, reader::Reader, roles::KnownRoles},
@@ -53,6 +53,7 @@ pub(crate) async fn read(request: &Request<'_>, files: &Files, reader: &mut Read
     let guarded = &environment.settings.guarded;
     edit.namespaces =
         manifests::apply(&reader.client, files.namespaces()?, &mut namespaces, guarded, &mut reader.notes).await?;
+    reader.notes.extend(keys::set_in_cluster(&reader.client, &files.keys, &mut edit.namespaces).await?);
     let removed_keys = manifests::removed(&namespaces, &edit.namespaces, guarded);
     if !edit.namespaces.is_empty() {
         homes::pass_keys_on(&namespaces, &mut edit.namespaces, &Classes::new(&classes, &environment));

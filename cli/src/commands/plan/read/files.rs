@@ -29,6 +29,7 @@ use serde_json::{Value, json};
 use crate::{
     guardrails::object::{self, Topic},
     input::{self, Document, Recursion, namespace_mistakes, schema},
+    namespace_keys::{self, NamespaceKeys},
     output::print_warning,
     preview::items::BlockedItem,
 };
@@ -38,6 +39,8 @@ use crate::{
 pub(crate) struct Files {
     classes: BTreeMap<String, Document>,
     namespaces: BTreeMap<String, Document>,
+    /// What an import gives to existing namespaces.
+    pub(crate) keys: BTreeMap<String, NamespaceKeys>,
     /// The guardrails that are no items. Several manifests can have one identity, above all without a namespace.
     pub(crate) plain: BTreeMap<ObjectIdentity, Vec<Arc<Value>>>,
     /// The schemas of the CRDs, also of those that are items of a class.
@@ -71,7 +74,8 @@ impl Files {
             print_warning(duplicate);
         }
         files.require_no_error()?;
-        let has_some = paths.is_empty() || !(files.classes.is_empty() && files.namespaces.is_empty());
+        let has_some =
+            paths.is_empty() || !(files.classes.is_empty() && files.namespaces.is_empty() && files.keys.is_empty());
         ensure!(has_some, "there is no NamespaceClass in {}, and no Namespace", input::all_shown(paths));
         Ok(files)
     }
@@ -102,6 +106,8 @@ impl Files {
                 Err(error) => errors.push(error.to_string()),
             }
             &mut self.namespaces
+        } else if namespace_keys::is_keys(&document) {
+            return self.add_keys(&document);
         } else {
             return self.add_other(kind, document.value);
         };
@@ -109,6 +115,18 @@ impl Files {
             self.errors.extend(errors);
         } else if let Some(earlier) = same_kind.insert(name.clone(), document) {
             self.duplicates.push(format!("{}: a later document replaces {kind} {name}", earlier.place("")));
+        }
+    }
+
+    fn add_keys(&mut self, document: &Document) {
+        match NamespaceKeys::read(document) {
+            Ok(keys) => {
+                if let Some(earlier) = self.keys.insert(keys.namespace.clone(), keys) {
+                    let place = document.place("");
+                    self.duplicates.push(format!("{place}: this replaces earlier keys of {}", earlier.namespace));
+                }
+            }
+            Err(error) => self.errors.push(error.to_string()),
         }
     }
 

@@ -19,10 +19,7 @@ use nsclass_shared::{
 };
 use serde_json::Value;
 
-use crate::{
-    applier::{COPY_MANAGER, IMPORT_MANAGER},
-    managers::{self, HAND_MANAGER, LAST_APPLIED},
-};
+use crate::managers::{self, HAND_MANAGER, LAST_APPLIED};
 
 /// The field manager of Flux, which also removes what kubectl has set.
 const FLUX: &str = appliers::FLUX.managers[0];
@@ -30,21 +27,8 @@ const FLUX: &str = appliers::FLUX.managers[0];
 /// The field manager of `kubectl apply` without `--server-side`.
 const CLIENT_SIDE: &str = "kubectl-client-side-apply";
 
-/// What we call the manager of the import where it has patched a key. Its applies do not remove such a key.
-const PATCHED: &str = "a patch under nsclass-import";
-
-/// The managers that never apply a manifest of the user.
-const NO_APPLIERS: [&str; 9] = [
-    FIELD_MANAGER,
-    COPY_MANAGER,
-    HAND_MANAGER,
-    PATCHED,
-    "kubectl-annotate",
-    "kubectl-create",
-    "kubectl-edit",
-    "kubectl-label",
-    "kubectl-patch",
-];
+/// The commands of kubectl that apply no manifest of the user.
+const NO_APPLIERS: [&str; 5] = ["kubectl-annotate", "kubectl-create", "kubectl-edit", "kubectl-label", "kubectl-patch"];
 
 /// What to say about keys that manifests lack, each with its namespaces.
 type Remarks = BTreeMap<Remark, BTreeSet<String>>;
@@ -142,7 +126,7 @@ pub(crate) fn warning(removed: &BTreeMap<String, BTreeSet<String>>) -> Option<St
     let mut keys: Vec<_> = removed.iter().collect();
     keys.sort_by_key(|(key, _)| *key != POD_SECURITY_LABEL);
     let keys = few(keys.into_iter().map(|(key, names)| format!("{key} (from {})", first_few(names, ", "))), 20, ", ");
-    let remedy = "To keep them, add them to the manifests. For the patches of an import, import from the cluster";
+    let remedy = "To keep them, add them to the manifests";
     (!removed.is_empty())
         .then(|| format!("applying the Namespace manifests can remove labels or annotations: {keys}. {remedy}"))
 }
@@ -154,21 +138,21 @@ fn holders<'n>(live: &'n WatchedNamespace, last_applied: &Value, map: &str, key:
     managers::owners(live, &[map, key]).into_iter().chain(client_side.into_iter().flatten()).collect()
 }
 
-/// The managers that can be the applier of a manifest: those that hold the most of its keys. The patches of an import
-/// count only if no other manager holds as many.
+/// The managers that can be the applier of a manifest: those that hold the most of its keys.
 fn appliers<'n>(live: &'n WatchedNamespace, last_applied: &Value, manifest: &WatchedNamespace) -> Vec<&'n str> {
     let labels = manifest.labels().keys().filter(|key| *key != NAMESPACE_NAME_LABEL).map(|key| ("labels", key));
     let keys = labels.chain(manifest.annotations().keys().map(|key| ("annotations", key)));
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     keys.flat_map(|(map, key)| holders(live, last_applied, map, key))
         .for_each(|holder| *counts.entry(holder).or_default() += 1);
-    // Every patch of an import has the class label.
-    counts.retain(|manager, _| {
-        !NO_APPLIERS.contains(manager) && (*manager != IMPORT_MANAGER || manifest.labels().contains_key(CLASS_LABEL))
-    });
-    let rank = |(manager, count): (&&str, &usize)| (*count, *manager != IMPORT_MANAGER);
-    let best = counts.iter().map(rank).max();
-    counts.iter().filter(|entry| Some(rank(*entry)) == best).map(|(manager, _)| *manager).collect()
+    counts.retain(|manager, _| may_apply(manager));
+    let most = counts.values().max();
+    counts.iter().filter(|(_, count)| Some(*count) == most).map(|(manager, _)| *manager).collect()
+}
+
+/// Whether a manager can apply a manifest of the user. The names of all our own begin alike.
+fn may_apply(manager: &str) -> bool {
+    !manager.starts_with(HAND_MANAGER) && !NO_APPLIERS.contains(&manager)
 }
 
 /// The managers that have applied some manifest to a namespace, on either side.
@@ -185,14 +169,7 @@ fn applied(
     guarded: &GuardedKeys,
     remarks: &mut Remarks,
 ) -> WatchedNamespace {
-    let mut live = live.clone();
-    for entry in live.managed_fields_mut() {
-        if entry.manager.as_deref() == Some(IMPORT_MANAGER) && entry.operation.as_deref() == Some("Update") {
-            entry.manager = Some(PATCHED.to_owned());
-        }
-    }
-
-    let apply = Apply::new(&live, manifest, guarded);
+    let apply = Apply::new(live, manifest, guarded);
     let mut merge = |map: &str, live_keys: &BTreeMap<String, String>, written_keys: &BTreeMap<String, String>| {
         let mut merged_keys = written_keys.clone();
         for (key, value) in live_keys.iter().filter(|(key, _)| !written_keys.contains_key(*key)) {
@@ -220,11 +197,11 @@ struct Apply<'a> {
     /// If no manager holds a key of the manifest, this is empty, and any manager can be the applier.
     appliers: Vec<&'a str>,
     client_side_managers: Vec<&'a str>,
-    /// The managers whose keys go when the namespace moves into a class.
+    /// The managers whose keys go when the namespace moves into a class. kubectl hands the fields of client-side applies
+    /// to the manager of a server-side one.
     replaced_managers: Vec<&'a str>,
     /// The managers that can have applied a label, if `appliers` is empty.
     label_appliers: Vec<&'a str>,
-    is_like_import: bool,
     drops_all_labels: bool,
 }
 
@@ -237,9 +214,7 @@ impl<'a> Apply<'a> {
 
         let has_class_label = manifest.labels().contains_key(CLASS_LABEL);
         let is_moving_in = has_class_label && !live.labels().contains_key(CLASS_LABEL);
-        let replaced_managers = if is_moving_in { managers::replaced_by_import(live) } else { Vec::new() };
-        let is_imported = |key: &String| managers::owners(live, &["annotations", key]).contains(&IMPORT_MANAGER);
-        let is_like_import = manifest.annotations().keys().any(is_imported);
+        let replaced_managers = if is_moving_in { client_side_managers.clone() } else { Vec::new() };
 
         // If a manifest no longer has any label, a client-side apply removes all of them, whoever holds them.
         let drops_all_labels = last_applied["metadata"]["labels"].is_object()
@@ -258,7 +233,6 @@ impl<'a> Apply<'a> {
             client_side_managers,
             replaced_managers,
             label_appliers,
-            is_like_import,
             drops_all_labels,
         }
     }
@@ -293,11 +267,10 @@ impl<'a> Apply<'a> {
     fn removers(&self, map: &str, key: &str, holders: &BTreeSet<&'a str>) -> Vec<&'a str> {
         let mut candidates = self.appliers.clone();
         if candidates.is_empty() {
-            candidates.extend(holders.iter().copied().filter(|holder| match *holder {
-                IMPORT_MANAGER => self.is_like_import,
-                other if NO_APPLIERS.contains(&other) => false,
-                other => self.is_read_by_operator(key) || (map == "labels" && self.label_appliers.contains(&other)),
-            }));
+            let may_have_applied = |holder: &&str| {
+                self.is_read_by_operator(key) || (map == "labels" && self.label_appliers.contains(holder))
+            };
+            candidates.extend(holders.iter().copied().filter(|holder| may_apply(holder) && may_have_applied(holder)));
         }
 
         let was_last_applied = self.last_applied["metadata"][map].get(key).is_some();
@@ -333,11 +306,11 @@ mod tests {
         let namespace =
             |metadata: Value| serde_json::from_value::<WatchedNamespace>(json!({ "metadata": metadata })).unwrap();
         let flux = ["team", "both", "var.nsclass.io/a", "var.nsclass.io/b"];
-        let import = ["both", "var.nsclass.io/b"];
+        let by_hand = ["both", "var.nsclass.io/b"];
         let owned = [
             (FLUX, &flux[..]),
             (FLUX, &["kustomize.toolkit.fluxcd.io/name"]),
-            (IMPORT_MANAGER, &import),
+            (HAND_MANAGER, &by_hand),
             ("kubectl-label", &["var.nsclass.io/c"]),
             (FIELD_MANAGER, &[CLASS_LABEL]),
         ];
@@ -356,12 +329,12 @@ mod tests {
         team
         var.nsclass.io/a
         var.nsclass.io/c
-        var.nsclass.io/b is not in the manifest of pay, but stays, because it is held by nsclass-import. To remove it: kubectl label namespace pay var.nsclass.io/b-
+        var.nsclass.io/b is not in the manifest of pay, but stays, because it is held by nsclass. To remove it: kubectl label namespace pay var.nsclass.io/b-
         ");
         insta::assert_snapshot!(plan(json!({ "new": "y" })), @r"
         var.nsclass.io/a
         var.nsclass.io/a is shown as removed from pay. That is true only if the field manager kustomize-controller applies the manifest
-        var.nsclass.io/b is not in the manifest of pay, but stays, because it is held by kustomize-controller and nsclass-import. To remove it: kubectl label namespace pay var.nsclass.io/b-
+        var.nsclass.io/b is not in the manifest of pay, but stays, because it is held by kustomize-controller and nsclass. To remove it: kubectl label namespace pay var.nsclass.io/b-
         var.nsclass.io/c is not in the manifest of pay, but stays, because it is held by kubectl-label, unless Flux applies the manifest. To remove it: kubectl label namespace pay var.nsclass.io/c-
         ");
     }
@@ -371,11 +344,15 @@ mod tests {
         let namespace = |metadata: Value| serde_json::from_value(json!({ "metadata": metadata })).unwrap();
         let key = "var.nsclass.io/admins";
         let entry = |(manager, operation), key| json!({ "manager": manager, "operation": operation, "fieldsV1": { "f:metadata": { "f:labels": { format!("f:{key}"): {} } } } });
-        let import = (IMPORT_MANAGER, "Apply");
+        let apply = ("some-tool", "Apply");
+        let earlier_import = ("nsclass-import", "Apply");
         let create = ("kubectl-create", "Update");
-        for (of_class, of_key, stays) in
-            [(import, import, false), (import, (IMPORT_MANAGER, "Update"), true), (create, create, true)]
-        {
+        for (of_class, of_key, stays) in [
+            (apply, apply, false),
+            (apply, (HAND_MANAGER, "Update"), true),
+            (earlier_import, earlier_import, true),
+            (create, create, true),
+        ] {
             let managers = [entry(of_class, CLASS_LABEL), entry(of_key, key)];
             let live = namespace(json!({ "labels": { CLASS_LABEL: "std", key: "ann" }, "managedFields": managers }));
             let manifest = namespace(json!({ "labels": { CLASS_LABEL: "std" } }));
@@ -403,7 +380,7 @@ mod tests {
         let live = namespace(json!({
             "name": "pay", "labels": { CLASS_LABEL: "std" },
             "annotations": { LAST_APPLIED: r#"{"metadata":{"labels":{"team":"red"}}}"# },
-            "managedFields": [{ "manager": COPY_MANAGER, "fieldsV1": fields }],
+            "managedFields": [{ "manager": HAND_MANAGER, "fieldsV1": fields }],
         }));
         for (labels, stays) in [(json!({}), false), (json!({ "team": "blue" }), true)] {
             let mut remarks = Remarks::new();
