@@ -977,6 +977,17 @@ spec:
           spec:
             description: The folder, and how files are written in it.
             properties:
+              add:
+                default: OnRequest
+                description: 'Which objects without a document get one. `OnRequest`
+                  adds those with the annotation `nsclass.io/add: "true"`. `Always`
+                  adds every object that somebody has made with kubectl, also a temporary
+                  one, or one with a password. The objects of Flux, Argo CD, Helm,
+                  controllers and classes are never added.'
+                enum:
+                - OnRequest
+                - Always
+                type: string
               allowedNamespaces:
                 description: Other namespaces whose WatchRules can use this target.
                   WatchRules in its own namespace always can.
@@ -1022,7 +1033,9 @@ spec:
                 default: KeepGit
                 description: What to do if a field has changed both in Git and in
                   the live object. `KeepGit` writes nothing to the field, and reports
-                  the conflict until both agree. `KeepLive` writes the live value.
+                  the conflict until both agree. `KeepLive` writes the live value,
+                  and also commits a write that only removes fields, whoever has made
+                  it.
                 enum:
                 - KeepGit
                 - KeepLive
@@ -1050,7 +1063,7 @@ spec:
               ignoreManagers:
                 description: Field managers that count as tools, also if they are
                   those of kubectl or are in `personManagers`. Their changes are not
-                  written, and no event reports them as unknown.
+                  written, and no event reports them.
                 items:
                   maxLength: 128
                   minLength: 1
@@ -1128,14 +1141,19 @@ spec:
                     && self.split('/').all(part, part != '' && part != '.' && part
                     != '..'))
               personManagers:
-                description: Field managers that count as people, besides those of
-                  kubectl and nsclass. Only the changes of people are written, so
-                  list the managers of your other clients, such as a dashboard. Flux,
-                  Argo CD, Helm and autoscalers never count as people.
+                description: The exact names of further field managers whose changes
+                  are written, such as that of a dashboard. By default, only kubectl
+                  edit, patch, set, label, annotate and scale count, and nsclass.
+                  Listing `kubectl` or `oc` commits rollbacks, with their old passwords.
+                  Flux, Argo CD, Helm and autoscalers never count as people.
                 items:
                   maxLength: 128
                   minLength: 1
                   type: string
+                  x-kubernetes-validations:
+                  - messageExpression: self + ' is a pattern, which matches no field
+                      manager; list each manager by its exact name'
+                    rule: '!self.matches(''[*?^$|[]'')'
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: set

@@ -64,6 +64,9 @@ pub async fn clean_up(stage: &Stage, before: &Preflight, screen: &Screen) -> Res
     if let Some(pair) = stage.pair.get() {
         pair.terminate().await?;
     }
+    if let Some(writer) = stage.writer.get() {
+        writer.program().terminate().await?;
+    }
     let places = place(client, before);
     for thing in &places {
         thing.delete().await?;
@@ -106,7 +109,7 @@ fn namespaces(client: &Client) -> Result<Vec<Thing>> {
     Ok(things(client, &resource, Examples::prefixed().names_in(NAMESPACES)?))
 }
 
-/// The controllers' Leases, and their namespace if the demo created it.
+/// The Leases of the controllers and the writer, and their namespace if the demo created it.
 fn place(client: &Client, before: &Preflight) -> Vec<Thing> {
     let resource = ApiResource::erase::<Lease>(&());
     let api = Api::namespaced_with(client.clone(), OPERATOR_NAMESPACE, &resource);

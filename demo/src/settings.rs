@@ -9,7 +9,7 @@ pub const UNMANAGED: &str = "example.com/unmanaged";
 /// How long a standby waits for a leader that was killed. With less, a leader on a busy machine loses its lease.
 pub const LEASE_SECONDS: u64 = 15;
 
-/// The file's text. The leader checks the certificate that each of `replicas` serves, and clones repositories into `repositories`.
+/// The file's text. The leader checks the certificate that each of `replicas` serves. The writer clones repositories into `repositories`.
 /// Without replicas, the cluster is not our own, and claims stay off.
 pub fn config(replicas: &[SocketAddr], repositories: &Path) -> String {
     json!({

@@ -11,7 +11,7 @@ use anyhow::{Context, Result};
 use kube::Client;
 use nsclass_runtime::{ClusterChoice, client_of};
 use nsclass_testkit::{
-    ControlPlane, Identity, Options, Screen,
+    ControlPlane, Identity, Operator, Options, Screen,
     assets::{self, Source},
 };
 use tempfile::TempDir;
@@ -25,7 +25,9 @@ const LOOK: Duration = Duration::from_millis(250);
 pub struct Stage {
     /// The controllers. Set by the step that starts them.
     pub pair: OnceCell<Pair>,
-    /// The webhooks. Set by the same step, on a control plane of our own.
+    /// The writer. Set by the steps that need it.
+    pub writer: OnceCell<Operator>,
+    /// The webhooks. Set by the step that starts the controllers, on a control plane of our own.
     pub admission: OnceCell<Admission>,
     /// For the demo's own requests.
     pub client: Client,
@@ -35,7 +37,7 @@ pub struct Stage {
     pub guest_of: Option<Preflight>,
     /// The control plane, if the demo started it.
     pub plane: Option<ControlPlane>,
-    /// Where controllers clone repositories.
+    /// Where the writer clones repositories.
     pub repositories: TempDir,
     _context: Option<TempDir>,
 }
@@ -63,6 +65,7 @@ impl Stage {
         let plane = screen.while_waiting("starting the control plane", String::new, start).await?;
         let stage = Self {
             pair: OnceCell::new(),
+            writer: OnceCell::new(),
             admission: OnceCell::new(),
             client: plane.admin(),
             kubeconfig: plane.kubeconfig("admin", &Identity::Admin)?,
@@ -87,8 +90,17 @@ impl Stage {
         let (kubeconfig, context) = with_context(file, args.context.as_deref())?;
         let (pair, admission) = (OnceCell::new(), OnceCell::new());
         let repositories = scratch()?;
-        let mut stage =
-            Self { pair, admission, client, kubeconfig, guest_of: None, plane: None, repositories, _context: context };
+        let mut stage = Self {
+            pair,
+            writer: OnceCell::new(),
+            admission,
+            client,
+            kubeconfig,
+            guest_of: None,
+            plane: None,
+            repositories,
+            _context: context,
+        };
         stage.introduce(screen).await?;
         stage.guest_of = Some(Preflight::look(&stage.client).await?);
         screen.tick("no object has a name that the demo uses, and there is no class, binding or labelled namespace");
@@ -119,6 +131,7 @@ impl Stage {
     /// The error names the process, and has the end of its log.
     pub fn ensure_running(&self) -> Result<()> {
         self.pair.get().map_or(Ok(()), Pair::ensure_running)?;
+        self.writer.get().map_or(Ok(()), |writer| writer.program().ensure_running())?;
         self.admission.get().map_or(Ok(()), Admission::ensure_running)
     }
 

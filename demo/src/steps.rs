@@ -45,6 +45,7 @@ pub async fn play(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
 /// As [`play`].
 pub async fn play_writeback(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
     operator::start(demo, stage).await?;
+    operator::start_writer(demo, stage).await?;
     writeback::play(demo).await?;
     demo.screen.end_step();
     Ok(())

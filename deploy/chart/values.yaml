@@ -199,9 +199,9 @@ claims:
 # created but have no effect. See docs/writeback.md.
 writeback:
   enabled: false
-  # Recommended: write-back runs in pods of its own, with their own account. They have the other values of `controller`, such as extraEnv, volumes
-  # and placement. Otherwise it runs inside the controller, which then needs the image for write-back and may read every Secret.
+  # The pods of the writer, which have their own account. They have the other values of `controller`, such as extraEnv, volumes and placement.
   deployment:
+    # Must be true if write-back is enabled. First give the writer its rights, because it has none of those of the controller.
     enabled: false
     # The image for write-back, as REPOSITORY:TAG or REPOSITORY@DIGEST. By default, that of `image`.
     image: ""

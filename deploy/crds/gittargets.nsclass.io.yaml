@@ -72,6 +72,13 @@ spec:
             - path
             - providerRef
             properties:
+              add:
+                description: "Which objects without a document get one. `OnRequest` adds those with the annotation `nsclass.io/add: \"true\"`. `Always` adds every object that somebody has made with kubectl, also a temporary one, or one with a password. The objects of Flux, Argo CD, Helm, controllers and classes are never added."
+                type: string
+                default: OnRequest
+                enum:
+                - OnRequest
+                - Always
               allowedNamespaces:
                 description: >-
                   Other namespaces whose WatchRules can use this target. WatchRules in its own
@@ -120,7 +127,8 @@ spec:
                 description: >-
                   What to do if a field has changed both in Git and in the live object. `KeepGit`
                   writes nothing to the field, and reports the conflict until both agree.
-                  `KeepLive` writes the live value.
+                  `KeepLive` writes the live value, and also commits a write that only removes fields,
+                  whoever has made it.
                 type: string
                 default: KeepGit
                 enum:
@@ -150,8 +158,7 @@ spec:
               ignoreManagers:
                 description: >-
                   Field managers that count as tools, also if they are those of kubectl or are in
-                  `personManagers`. Their changes are not written, and no event reports them as
-                  unknown.
+                  `personManagers`. Their changes are not written, and no event reports them.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: set
@@ -229,9 +236,10 @@ spec:
                     '' && part != '.' && part != '..'))
               personManagers:
                 description: >-
-                  Field managers that count as people, besides those of kubectl and nsclass. Only
-                  the changes of people are written, so list the managers of your other clients,
-                  such as a dashboard. Flux, Argo CD, Helm and autoscalers never count as people.
+                  The exact names of further field managers whose changes are written, such as
+                  that of a dashboard. By default, only kubectl edit, patch, set, label, annotate and
+                  scale count, and nsclass. Listing `kubectl` or `oc` commits rollbacks, with
+                  their old passwords. Flux, Argo CD, Helm and autoscalers never count as people.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: set
@@ -239,6 +247,11 @@ spec:
                   type: string
                   maxLength: 128
                   minLength: 1
+                  x-kubernetes-validations:
+                  - messageExpression: >-
+                      self + ' is a pattern, which matches no field manager; list each manager by its
+                      exact name'
+                    rule: "!self.matches('[*?^$|[]')"
               providerRef:
                 description: The GitProvider in this namespace. This field is immutable.
                 type: object

@@ -45,7 +45,7 @@ pub use exception::{Exception, ExceptionCounts, ExceptionState};
 pub use field::{FieldEntry, FieldId, Host};
 pub use git_provider::{CommitSpec, GitProvider, GitProviderSpec};
 pub use git_target::{
-    Conflicts, ContextKind, ExistingFiles, FileStyle, GitTarget, GitTargetSpec, GitTargetStatus, NamespaceContext,
+    Add, Conflicts, ContextKind, ExistingFiles, FileStyle, GitTarget, GitTargetSpec, GitTargetStatus, NamespaceContext,
     Permission, Prune,
 };
 pub(crate) use input::{InputSpec, MAX_DECLARATIONS, MAX_VALUE_LENGTH};

@@ -87,6 +87,8 @@ pub const EXCEPT_UNTIL_ANNOTATION: &str = "nsclass.io/except-until";
 pub const SUSPEND_ANNOTATION: &str = "nsclass.io/suspend";
 /// Annotation on a live object: with `"true"`, write-back removes its document when it is deleted (folders.md F50).
 pub const PRUNE_ANNOTATION: &str = "nsclass.io/prune";
+/// Annotation on a live object: with `"true"`, write-back gives it a document (folders.md F83).
+pub const ADD_ANNOTATION: &str = "nsclass.io/add";
 
 /// Annotation on a namespace: the comma-separated keys of the labels and annotations that its class sets there. The
 /// policy nsclass-namespace-keys denies changes by others to them (class.md C57).
@@ -198,13 +200,10 @@ pub fn controller_lease(instance: &str) -> String {
     format!("nsclass-controller-{instance}")
 }
 
-/// Name of the Lease of the process that writes back, whether that is a controller or not (folders.md F68).
+/// Name of the Lease of the writer (folders.md F68).
 pub fn writeback_lease(instance: &str) -> String {
     format!("nsclass-writeback-{instance}")
 }
-
-/// Annotation on the Lease of the controllers: the last leader that has left write-back to a process of its own.
-pub const WITHOUT_WRITEBACK_ANNOTATION: &str = "nsclass.io/without-writeback";
 
 /// Label on the namespace of an installation, by which another installation of the same instance finds it. Tenants
 /// cannot set it, because of its domain (class.md C19).

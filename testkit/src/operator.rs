@@ -112,7 +112,15 @@ impl Operator {
         Self::launch(Program::named(CONTROLLER), kubeconfig, config, args, &[]).await
     }
 
-    /// The same with a controller that is already built, such as that of another version.
+    /// The same for the writer.
+    ///
+    /// # Errors
+    /// As [`Self::start`].
+    pub async fn start_writer(kubeconfig: PathBuf, config: &str) -> Result<Self> {
+        Self::start_with(kubeconfig, config, &["--role=writeback".to_owned()]).await
+    }
+
+    /// Starts a controller that is already built, such as that of another version.
     ///
     /// # Errors
     /// As [`Self::start`].

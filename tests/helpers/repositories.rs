@@ -11,6 +11,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
+use jiff::Timestamp;
 use nsclass_manifests::{
     identity::LiveId, kinds::KindTable, limits::Limits, overlay::Kustomize, path::FolderPath, plan::Policy,
 };
@@ -33,7 +34,7 @@ use tempfile::TempDir;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use nsclass_shared::mutex::lock;
+use nsclass_shared::{api::Add, mutex::lock};
 
 /// The folder of most tests.
 pub(crate) const KUSTOMIZATION: &str = "# Team A\nnamespace: team-a\nresources:\n- settings.yaml\n";
@@ -113,9 +114,11 @@ impl Leadership for Leads {
     }
 }
 
-/// The message for a target with the default options of a `GitTarget`. Its agreed state is only kept in memory.
-fn with_default_options(target: Target) -> Message {
-    Message::Target(Assigned { spec: Arc::new(target), options: Arc::default() })
+/// The message for a target whose objects need no request to be added. Its agreed state is only kept in memory.
+fn assigned(target: Target) -> Message {
+    let mut assigned = Assigned { spec: Arc::new(target), options: Arc::default() };
+    Arc::make_mut(&mut assigned.options).add = Add::Always;
+    Message::Target(assigned)
 }
 
 impl Stage {
@@ -166,7 +169,7 @@ impl Stage {
             fixed: None,
             rules: Vec::new(),
         };
-        worker.send(with_default_options(target.clone())).await?;
+        worker.send(assigned(target.clone())).await?;
         let stage =
             Self { live: live.clone(), recorder, worker, target, workers, running, shutdown, _directory: directory };
         // A worker without a cluster keeps its agreed state in memory. So it learns the earlier one first.
@@ -229,7 +232,7 @@ impl Stage {
     /// Waits until the worker has handled all messages: it answers a new target only after the earlier ones.
     pub(crate) async fn taken(&self) -> Result<()> {
         let generation = self.target.generation + 1;
-        self.worker.send(with_default_options(Target { generation, ..self.target.clone() })).await?;
+        self.worker.send(assigned(Target { generation, ..self.target.clone() })).await?;
         self.report("all messages are handled", |report| report.generation == generation).await?;
         Ok(())
     }
@@ -341,7 +344,11 @@ impl Live {
         self.put(id("configmaps", name), value)
     }
 
-    pub(crate) fn put(&self, id: LiveId, value: Value) -> Change {
+    /// Writes an object as a `kubectl edit` that can have set any field.
+    pub(crate) fn put(&self, id: LiveId, mut value: Value) -> Change {
+        let time = Timestamp::UNIX_EPOCH + Duration::from_secs(self.version.load(Ordering::SeqCst) + 1);
+        value["metadata"]["managedFields"] =
+            json!([{ "manager": "kubectl-edit", "apiVersion": "any", "time": time, "fieldsV1": {} }]);
         let value = Arc::new(value);
         self.lock().insert(id.clone(), value.clone());
         self.change(id, What::Put(value))

@@ -1,4 +1,4 @@
-//! The fixture: a control plane for all tests, and for each an operator, a repository behind smart HTTP, and a namespace in the operator's
+//! The fixture: a control plane for all tests, and for each a writer, a repository behind smart HTTP, and a namespace in the writer's
 //! scope with provider, target and rule.
 
 use std::ops::Deref;
@@ -14,7 +14,7 @@ use nsclass_shared::{
     api::{GitProvider, GitTarget, WatchRule},
     class::rights::own::Grant,
     config::Config,
-    names::{PRUNE_ANNOTATION, controller_lease, writeback_lease},
+    names::{PRUNE_ANNOTATION, writeback_lease},
 };
 pub(crate) use nsclass_testkit::git_server::SETTINGS;
 use nsclass_testkit::{
@@ -53,7 +53,7 @@ impl Deref for Stage {
 
 impl Stage {
     /// A repository whose folder `apps` has the two objects of namespace `pay`, and that namespace with both objects, in scope. The
-    /// operator is not started.
+    /// writer is not started.
     pub(crate) async fn open(prefix: &str) -> Result<Self> {
         Self::open_in_suite("writeback", prefix).await
     }
@@ -81,42 +81,49 @@ impl Stage {
         Ok(stage)
     }
 
-    /// Starts the operator of this world, with the permissions of the chart and those to read the objects in these tests' rules.
-    pub(crate) async fn operator(&self) -> Result<Operator> {
-        self.operator_with_programs(&[]).await
+    /// Starts the writer of this world, with the permissions of the chart and those to read the objects in these tests' rules.
+    pub(crate) async fn writer(&self) -> Result<Operator> {
+        self.writer_with_programs(&[]).await
     }
 
     /// The same with more directories on its `PATH`.
-    pub(crate) async fn operator_with_programs(&self, programs: &[std::path::PathBuf]) -> Result<Operator> {
-        let args = ["--periodic-pass-seconds", "86400"].map(str::to_owned).to_vec();
+    pub(crate) async fn writer_with_programs(&self, programs: &[std::path::PathBuf]) -> Result<Operator> {
+        let grants = [Grant::WritebackCluster, Grant::WritebackNamespace];
+        let options = self.process("writeback", &grants, &self.reads()).await?;
+        // A controller would do this, and most tests need none.
+        nsclass_writeback::ensure_key(self.cp.admin(), &Config::parse(&options.config)?).await?;
+        Operator::start_with_programs(self.cp, options, programs).await
+    }
+
+    /// Starts the controller of this world, with the permissions of the chart.
+    pub(crate) async fn controller(&self) -> Result<Operator> {
+        let grants = [&Grant::CONTROLLER[..], &[Grant::WritebackKey]].concat();
+        Operator::start(self.cp, self.process("controller", &grants, &[]).await?).await
+    }
+
+    /// Creates the account of a process, which is named after its role.
+    async fn process(&self, role: &str, grants: &[Grant], more: &[PolicyRule]) -> Result<OperatorOptions> {
+        let args = ["--role", role, "--periodic-pass-seconds", "86400"].map(str::to_owned).to_vec();
         let mut config: Value = serde_saphyr::from_str(PATIENT_LEADER)?;
         config["instance"] = json!(self.name("one"));
         config["scope"] = json!({ "namespaceSelector": { "matchLabels": { LABEL: self.name("in") } } });
         config["writeback"] =
             json!({ "enabled": true, "allowLocal": true, "directory": self.directory.path(), "pollSeconds": 5 });
         let config = config.to_string();
+
         let own = Config::parse(&config)?.own_objects(&self.name("webhooks"));
         ensure_namespace(&self.cp.admin(), OPERATOR_NAMESPACE).await?;
-        let account = self.name("controller");
-        let more = [self.reads(), Grant::WritebackLease.rules(&own)].concat();
-        self.cp.apply_yaml(&manifests(&Self::grants(), &own, [OPERATOR_NAMESPACE, &account], &more)).await?;
+        let account = self.name(role);
+        self.cp.apply_yaml(&manifests(grants, &own, [OPERATOR_NAMESPACE, &account], more)).await?;
         let identity = Some(self.cp.service_account(OPERATOR_NAMESPACE, &account).await?);
-        Operator::start_with_programs(self.cp, OperatorOptions { config, args, identity }, programs).await
+        Ok(OperatorOptions { config, args, identity })
     }
 
-    /// Kills the operator, and deletes its two Leases, so that the next one need not wait until they expire.
-    pub(crate) async fn kill(&self, operator: &Operator) -> Result<()> {
-        operator.program().kill()?;
-        let instance = self.name("one");
-        for lease in [controller_lease(&instance), writeback_lease(&instance)] {
-            leases(self.cp).delete(&lease, &DeleteParams::default()).await?;
-        }
+    /// Kills the writer, and deletes its Lease, so that the next one need not wait until that expires.
+    pub(crate) async fn kill(&self, writer: &Operator) -> Result<()> {
+        writer.program().kill()?;
+        leases(self.cp).delete(&writeback_lease(&self.name("one")), &DeleteParams::default()).await?;
         Ok(())
-    }
-
-    /// The permissions that the chart grants the controller with `writeback.enabled`.
-    fn grants() -> Vec<Grant> {
-        [&Grant::CONTROLLER[..], &[Grant::ControllerWriteback]].concat()
     }
 
     /// The API group of a kind that only this test uses.
@@ -201,9 +208,9 @@ impl Stage {
         .await
     }
 
-    /// A target with the name of its folder. The clients of the tests count as people.
+    /// A target with the name of its folder. The clients of the tests count as people, and their objects need no request.
     pub(crate) async fn target(&self, short: &str, path: &str, more: Value) -> Result<()> {
-        let mut spec = json!({ "providerRef": { "name": "origin" }, "branch": "main", "path": path });
+        let mut spec = json!({ "providerRef": { "name": "origin" }, "branch": "main", "path": path, "add": "Always" });
         spec["personManagers"] = json!(["nsclass-tests", TEST_ADMIN]);
         merge(&mut spec, &more);
         self.make::<GitTarget>(short, &path.replace('/', "-"), spec).await

@@ -26,7 +26,7 @@ use tokio_util::sync::CancellationToken;
 
 pub use self::worker::{Assigned, BranchRemote, Message, Settings};
 use self::worker::{Cluster, Watched, Worker as Task};
-use crate::{change::RepositoryKey, merge::store::Store};
+use crate::{change::RepositoryKey, store::Store};
 
 /// The length of a worker's message queue. If it is full, senders wait.
 const QUEUE: usize = 1024;

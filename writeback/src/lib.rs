@@ -12,6 +12,7 @@
 //! | [`author`] | finds who made a change, from audit events |
 //! | [`change`] | the changes that a worker receives, and the batches that they become |
 //! | `merge` | decides what is written, from the agreed state |
+//! | `store` | saves that state in the cluster |
 //! | [`branch`] | one worker for each branch, which edits the files, commits and pushes |
 //! | [`git`] | runs the `git` program |
 //! | [`report`] | what workers and watches tell the reconciler |
@@ -26,6 +27,7 @@ mod reconcile;
 pub mod report;
 mod run;
 pub mod spec;
+mod store;
 mod watch;
 
 pub use reconcile::process::{Process, PublishEvent};

@@ -1,5 +1,5 @@
 //! Decides which live changes are written, without I/O (folders.md F37, F50, F57). A document and its live object are
-//! compared with the state in which they last agreed. What changed live is written, and what changed in Git stays.
+//! compared with the state in which they last agreed. Without a named change or a request, Git does not change.
 //!
 //! [`decide()`] handles a batch, [`object`] one object, and [`fields`] its fields. [`writers`] tells who made a change,
 //! [`present`] what is true now, [`classes`] what belongs to a class, and [`hidden`] what must stay out of Git.
@@ -11,7 +11,6 @@ mod decide;
 mod deletions;
 mod documents;
 mod fields;
-mod going_back;
 mod hidden;
 mod ignore;
 mod key;
@@ -22,14 +21,13 @@ mod origin;
 mod present;
 mod record;
 mod shape;
-pub(crate) mod store;
 #[cfg(test)]
 mod tests;
 mod unseen;
 mod unwritten;
 mod writers;
 
-pub(crate) use agreed::{Agreed, Records};
+pub(crate) use agreed::{Agreed, Records, hides};
 pub(crate) use decide::{Decided, decide};
 pub(crate) use documents::is_secret;
 pub(crate) use key::Key;

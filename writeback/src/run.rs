@@ -14,8 +14,8 @@ use tokio_util::sync::CancellationToken;
 
 use self::setup::set_up;
 use crate::{
-    merge::store::Store,
     reconcile::{self, feed::feed, objects::Cache, parts::WriteBack, process::Process},
+    store::Store,
 };
 
 /// Starts write-back.

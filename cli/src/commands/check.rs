@@ -32,7 +32,7 @@ earlier installation has left.
 
 After an install, it checks the version, the CustomResourceDefinitions, the admission policies, your permissions \
 and those of the controller and the webhook, that a controller leads, that the API server reaches the webhook, \
-and the webhook's certificate. If write-back has its own Deployment, it checks that too.
+and the webhook's certificate. With write-back, it checks the writer too.
 
 It warns of managed objects whose namespace no longer exists or has no binding, which a restore can bring back, \
 and of namespaces that have left the scope. It fails if some have left and the scope selects none, if the \
@@ -106,7 +106,7 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
     if let Some(outcome) = subject.instances_agree(&config).await {
         report.add(outcome)?;
     }
-    report.add(subject.controller_has_rights(&config, has_writer).await)?;
+    report.add(subject.controller_has_rights(&config).await)?;
     report.add(subject.webhook_has_rights(&config).await)?;
     if let Some(account) = &writer {
         report.add(subject.writer_has_rights(&config, account).await)?;

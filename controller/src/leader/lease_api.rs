@@ -122,15 +122,6 @@ impl LeaseApi {
         }
     }
 
-    /// Whether this process lacks the permission to read the Lease.
-    pub(crate) async fn is_forbidden(&self) -> anyhow::Result<bool> {
-        match self.read().await {
-            Err(LeaseError::Forbidden(_)) => Ok(true),
-            Ok(_) | Err(LeaseError::NoNamespace(_)) => Ok(false),
-            Err(error) => anyhow::bail!("cannot read Lease {self}: {error}"),
-        }
-    }
-
     /// Writes the Lease if it has not changed since it was read. Returns its new state.
     pub(super) async fn write(&self, write: &Write) -> Result<Record, LeaseError> {
         let now = (self.wall)();

@@ -16,19 +16,17 @@ pub struct CommandLine {
     #[command(flatten)]
     pub args: Args,
 
-    /// What this process does if write-back is enabled.
-    #[arg(long, env = "NSCLASS_ROLE", value_name = "ROLE", default_value = "all")]
+    /// What this process does.
+    #[arg(long, env = "NSCLASS_ROLE", value_name = "ROLE", default_value = "controller")]
     pub role: Role,
 }
 
-/// What a process does if write-back is enabled.
+/// What a process does.
 #[derive(ValueEnum, Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// Classes and write-back.
-    All,
-    /// Classes. Another process has the role `writeback`.
+    /// Apply classes.
     Controller,
-    /// Only write-back.
+    /// Write live objects back to Git. This needs `writeback.enabled`, and a controller beside it.
     Writeback,
 }
 

@@ -32,7 +32,7 @@ use crate::{
         args::{Args, Role},
         definitions, duplicate_instance, gauges,
         ready::Ready,
-        reload, time, writeback, writer,
+        reload, time, writer, writer_key,
     },
     state::{
         bindings::{Bindings, Guarded},
@@ -65,7 +65,7 @@ pub async fn run(role: Role, args: Args, settings: Settings, shutdown: Cancellat
     let mut tasks = Supervisor::new(shutdown.clone());
     match role {
         Role::Writeback => writer::start(args, settings, &mut tasks, &shutdown).await?,
-        Role::All | Role::Controller => start(role, args, settings, &mut tasks, &shutdown).await?,
+        Role::Controller => start(args, settings, &mut tasks, &shutdown).await?,
     }
     tasks.run(GRACE).await?;
     tracing::info!("stopped");
@@ -73,7 +73,6 @@ pub async fn run(role: Role, args: Args, settings: Settings, shutdown: Cancellat
 }
 
 async fn start(
-    role: Role,
     args: Args,
     settings: Settings,
     tasks: &mut Supervisor,
@@ -102,11 +101,7 @@ async fn start(
     let leads = Latch::default();
     // This can fail, so it comes before the process can lead or be ready.
     if context.settings().config.writeback.enabled {
-        if matches!(role, Role::All) {
-            writeback::start_inside(&context, identity.clone(), leads.clone(), tasks, shutdown).await?;
-        } else {
-            writeback::leave_to_writer(&context, identity.clone(), leads.clone(), tasks, shutdown)?;
-        }
+        writer_key::start(&context, leads.clone(), tasks, shutdown)?;
     }
 
     let readiness = Arc::new(Ready(context.clone()));

@@ -9,11 +9,11 @@ use nsclass_runtime::{
     Latch, Readiness, ReloadMetrics, Scope, ServedKinds, Supervisor, follow_config, listen, serve_admin, stop_on_signal,
 };
 use nsclass_shared::{config::Settings, names::writeback_lease};
-use nsclass_writeback::Process;
+use nsclass_writeback::{Process, report::Leadership};
 use prometheus::Registry;
 use tokio_util::sync::CancellationToken;
 
-use super::{args::Args, handover, reload};
+use super::{args::Args, release, reload};
 use crate::{
     leader::{Candidate, LeaderGuard, LeaderMetrics, LeaseApi, Standing, connect::connect, identity},
     metrics::Metrics,
@@ -50,7 +50,7 @@ pub(super) async fn start(
     let reloads = ReloadMetrics::new(&registry)?;
     let ready = Arc::new(WriterReadiness {
         namespaces: scope.seeded().clone(),
-        offered: Latch::default(),
+        may_lead: Latch::default(),
         standing: Arc::default(),
         reloads,
     });
@@ -66,10 +66,10 @@ pub(super) async fn start(
     tasks.spawn("signals", stop_on_signal(shutdown.clone()));
     tasks.spawn("admin", serve_admin(listener, ready.clone(), registry.clone(), scope.routes(), shutdown.clone()));
     tasks.spawn(
-        "handover",
-        handover::follow(client.clone(), config.clone(), ready.offered.clone(), watch_errors.clone(), shutdown.clone()),
+        "follow the release",
+        release::follow(client.clone(), config.clone(), ready.may_lead.clone(), watch_errors.clone(), shutdown.clone()),
     );
-    tasks.spawn("lease", candidate.run(ready.offered.clone(), shutdown.clone()));
+    tasks.spawn("lease", candidate.run(ready.may_lead.clone(), shutdown.clone()));
 
     tasks.spawn("watch namespaces", scope_task.run(client.clone(), shutdown.clone()));
     tasks.spawn("events", {
@@ -100,10 +100,16 @@ pub(super) async fn start(
     nsclass_writeback::start(process, tasks, shutdown).await
 }
 
+impl Leadership for LeaderGuard {
+    fn begin(&self) -> Option<Box<dyn Send>> {
+        Some(Box::new(self.begin_series()?))
+    }
+}
+
 /// The parts that `/readyz` checks.
 struct WriterReadiness {
     namespaces: Latch,
-    offered: Latch,
+    may_lead: Latch,
     standing: Arc<Standing>,
     reloads: ReloadMetrics,
 }
@@ -113,7 +119,7 @@ impl Readiness for WriterReadiness {
         let require = |latch: &Latch, why: &str| if latch.is_set() { Ok(()) } else { Err(why.to_owned()) };
         vec![
             ("namespaces", require(&self.namespaces, "the first list of namespaces is not complete")),
-            ("controller", require(&self.offered, "waiting until a controller with --role controller leads")),
+            ("instance", require(&self.may_lead, "the Lease of the controller is not read yet, or marked as released")),
             ("lease", self.standing.ready()),
         ]
     }

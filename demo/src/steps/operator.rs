@@ -5,11 +5,11 @@ use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::crds;
 use nsclass_testkit::{
-    ControlPlane, OPERATOR_NAMESPACE,
+    ControlPlane, OPERATOR_NAMESPACE, Operator,
     install::{ensure_namespace, install_crds},
     policies::POLICIES,
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     admission::Admission,
@@ -43,7 +43,10 @@ pub async fn start(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
                 "Only the two controllers run here: this cluster cannot reach a webhook on 127.0.0.1 of this machine, and policies would \
                  judge everybody's namespaces. What needs them is left out.",
             );
-        start_controllers(demo, stage, &config(&[], stage.repositories.path())).await?;
+        // With write-back, the leader would leave the writer's key in this cluster.
+        let mut config: Value = serde_json::from_str(&config(&[], stage.repositories.path()))?;
+        config["writeback"]["enabled"] = json!(false);
+        start_controllers(demo, stage, &config.to_string()).await?;
     }
     show_processes(demo, stage).await
 }
@@ -102,6 +105,16 @@ pub async fn start_controllers(demo: &Demo<'_>, stage: &Stage, config: &str) -> 
         Ok(())
     })
     .await
+}
+
+/// Starts the process that writes back to Git.
+pub async fn start_writer(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
+    demo.screen.command("nsclass-controller --role writeback   # the writer, a process of its own");
+    let config = config(&[], stage.repositories.path());
+    let starting = Operator::start_writer(stage.kubeconfig.clone(), &config);
+    let writer = demo.screen.while_waiting("starting the writer", String::new, starting).await?;
+    stage.writer.get_or_init(|| writer);
+    Ok(())
 }
 
 /// Shows `/readyz` of each process.

@@ -26,6 +26,7 @@ const TO_TRY: [&str; 5] = [
 /// Returns the dashboard, which runs until it is dropped.
 pub async fn open(demo: &Demo<'_>, stage: &Stage, shell: &Shell<'_>) -> Result<Program> {
     demo.screen.quietly(operator::start(demo, stage)).await?;
+    demo.screen.quietly(operator::start_writer(demo, stage)).await?;
     demo.screen.quietly(demo.apply(&["baseline.yaml", "sandbox.yaml"])).await?;
     shell.run(NAMESPACES).await?;
     let wait = "kubectl wait nscb/payments nscb/search nscb/scratch --for=condition=Ready --timeout=1s";

@@ -35,12 +35,12 @@ pub async fn play(demo: &Demo<'_>, stage: &Stage, shell: &Shell<'_>) -> Result<(
     classes::edit(demo, shell).await?;
     processes::scope(demo, stage, shell).await?;
     processes::takeover(demo, stage, shell).await?;
-    write_back(demo, shell).await?;
+    write_back(demo, stage, shell).await?;
     demo.screen.end_step();
     Ok(())
 }
 
-async fn write_back(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
+async fn write_back(demo: &Demo<'_>, stage: &Stage, shell: &Shell<'_>) -> Result<()> {
     demo.screen.step(
         "A live change goes back to Git",
         "The Deployment web comes from a folder in Git that the operator may write.",
@@ -48,6 +48,7 @@ async fn write_back(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     let repository = Repository::with(vec![("apps/web.yaml".to_owned(), WEB.to_owned())]).await?;
     shell.write("web.yaml", WEB)?;
     shell.run("kubectl create namespace team-a\nkubectl apply -f web.yaml").await?;
+    demo.screen.quietly(operator::start_writer(demo, stage)).await?;
     demo.screen.quietly(writeback::wire(demo, &repository)).await?;
     shell.show("kubectl scale deployment web -n team-a --replicas 3").await?;
     let is_pushed = async || (repository.commits()? == 2).then_some(()).context("there is no commit yet");

@@ -376,8 +376,7 @@ groups:
         GitTarget is out of date.
       runbook: >-
         Check its pods: kubectl get pods -A -l app.kubernetes.io/name=nsclass,app.kubernetes.io/component=writeback. If a pod is not
-        ready, /readyz?verbose says what is missing. If it runs out of memory, raise writeback.deployment.resources. If write-back
-        runs inside the controller, see NsclassNoLeader.
+        ready, /readyz?verbose says what is missing. If it runs out of memory, raise writeback.deployment.resources.
       runbook_section: docs/reference/alerts.md#nsclasswritebackdown
   - alert: NsclassWritebackNotReady
     expr: max by (namespace, app_kubernetes_io_instance, reason) (nsclass_writeback_targets_not_ready) > 0

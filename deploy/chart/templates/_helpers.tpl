@@ -47,14 +47,9 @@ app.kubernetes.io/component: {{ index . 1 }}
 {{- end -}}
 {{- end -}}
 
-{{- /* The component that writes back: writeback, controller, or none. */ -}}
-{{- define "nsclass.writer" -}}
-{{- if (.Values.writeback).enabled }}{{ if (.Values.writeback.deployment).enabled }}writeback{{ else }}controller{{ end }}{{ end -}}
-{{- end -}}
-
 {{- /* The components with a Deployment, with spaces between them. */ -}}
 {{- define "nsclass.components" -}}
-{{- list "controller" "webhook" (include "nsclass.writer" .) | compact | uniq | join " " -}}
+controller webhook{{ if (.Values.writeback).enabled }} writeback{{ end -}}
 {{- end -}}
 
 {{- /* The rules of a role, generated from shared/src/class/rights/own.rs: (list . FILE). */ -}}

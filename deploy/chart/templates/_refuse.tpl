@@ -62,6 +62,9 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- if and (eq (int .webhook.replicas) 0) (eq .webhook.failurePolicy "Fail") -}}
 {{- fail "webhook: replicas is 0 and failurePolicy is Fail, so classes could not be written; run at least one replica, or set failurePolicy to Ignore" -}}
 {{- end -}}
+{{- if and .writeback.enabled (not .writeback.deployment.enabled) -}}
+{{- fail "writeback: enabled is true and deployment.enabled is false, but write-back runs only in its own Deployment; give the writer its rights, and then set writeback.deployment.enabled and writeback.deployment.image. The steps are in docs/reference/rare-changes.md#move-write-back-out-of-the-controller" -}}
+{{- end -}}
 {{- if and (ne .gate.mode "None") (not .gate.publicKeys) -}}
 {{- fail (printf "gate: mode is %s and publicKeys is empty; add the public key that your licences are signed with" .gate.mode) -}}
 {{- end -}}

@@ -27,7 +27,7 @@ spec:
         matchLabels: {{- include "nsclass.selector" (list $ "controller") | nindent 10 }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- else if and (include "nsclass.audits" $) (eq $component (include "nsclass.writer" $)) }}
+  {{- else if and (include "nsclass.audits" $) (eq $component "writeback") }}
   - ports:
     - { port: audit }
     {{- with $.Values.networkPolicy.admissionFrom }}

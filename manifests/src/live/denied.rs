@@ -97,7 +97,8 @@ pub(super) const LIST: &[Denied] = {
         Entry { kinds: JOB, map: JOB_LABELS, key: "job-name" },
         Prefix { kinds: JOB, map: JOB_LABELS, prefix: "batch.kubernetes.io/" },
         Entry { kinds: JOB, map: &["spec", "selector", "matchLabels"], key: "batch.kubernetes.io/controller-uid" },
-        // A request to remove the document with this object. In Git, it would hold for every later object of that name.
+        // The requests to add and to remove a document. In Git, they would hold for every later object of that name.
+        Entry { kinds: ANY, map: ANNOTATIONS, key: "nsclass.io/add" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "nsclass.io/prune" },
         // The marks of a class. Its admission policy refuses to apply a document that sets or changes them.
         Entry { kinds: ANY, map: LABELS, key: "nsclass.io/managed" },

@@ -5,6 +5,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use super::{BranchName, LocalRef, condition::conditions_schema};
 
@@ -89,13 +90,19 @@ pub struct GitTargetSpec {
          repository; it cannot begin or end with a slash, or contain //, . or .., or a name that can mean .git"
     ))]
     pub path: String,
+    /// Which objects without a document get one. `OnRequest` adds those with the annotation `nsclass.io/add: "true"`.
+    /// `Always` adds every object that somebody has made with kubectl, also a temporary one, or one with a password.
+    /// The objects of Flux, Argo CD, Helm, controllers and classes are never added.
+    #[serde(default)]
+    pub add: Add,
     /// What to do with documents whose live object no longer exists. `Never` keeps them. `OnEvent` deletes a document
     /// if its object had the annotation `nsclass.io/prune: "true"` when it was deleted. `Always` deletes it whoever
     /// has deleted the object, and also documents whose object was never seen, once they are unchanged for an hour.
     #[serde(default)]
     pub prune: Prune,
     /// What to do if a field has changed both in Git and in the live object. `KeepGit` writes nothing to the field, and
-    /// reports the conflict until both agree. `KeepLive` writes the live value.
+    /// reports the conflict until both agree. `KeepLive` writes the live value, and also commits a write that only
+    /// removes fields, whoever has made it.
     #[serde(default)]
     pub conflicts: Conflicts,
     /// Whether the tool that applies the folder replaces `${NAME}`, as Flux does with `postBuild`. A live `${NAME}` is
@@ -103,14 +110,14 @@ pub struct GitTargetSpec {
     /// folder.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub substituted: bool,
-    /// Field managers that count as people, besides those of kubectl and nsclass. Only the changes of people are
-    /// written, so list the managers of your other clients, such as a dashboard. Flux, Argo CD, Helm and autoscalers
-    /// never count as people.
+    /// The exact names of further field managers whose changes are written, such as that of a dashboard. By default,
+    /// only kubectl edit, patch, set, label, annotate and scale count, and nsclass. Listing `kubectl` or `oc` commits
+    /// rollbacks, with their old passwords. Flux, Argo CD, Helm and autoscalers never count as people.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(length(max = 32), inner(length(min = 1, max = 128)), extend("x-kubernetes-list-type" = "set"))]
+    #[schemars(length(max = 32), extend("x-kubernetes-list-type" = "set", "items" = exact_manager_schema()))]
     pub person_managers: Vec<String>,
     /// Field managers that count as tools, also if they are those of kubectl or are in `personManagers`. Their changes
-    /// are not written, and no event reports them as unknown.
+    /// are not written, and no event reports them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(min = 1, max = 128)), extend("x-kubernetes-list-type" = "set"))]
     pub ignore_managers: Vec<String>,
@@ -144,6 +151,30 @@ pub struct GitTargetSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 64), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub allowed_namespaces: Vec<String>,
+}
+
+/// The name of a field manager, which is no pattern. The API server does not apply the rule to a list that stays as it
+/// was stored.
+fn exact_manager_schema() -> Value {
+    json!({
+        "type": "string",
+        "minLength": 1,
+        "maxLength": 128,
+        "x-kubernetes-validations": [{
+            "rule": "!self.matches('[*?^$|[]')",
+            "messageExpression": "self + ' is a pattern, which matches no field manager; list each manager by its exact name'",
+        }],
+    })
+}
+
+/// Which objects without a document get one.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Add {
+    /// Those with the annotation `nsclass.io/add: "true"`.
+    #[default]
+    OnRequest,
+    /// All that somebody has made with kubectl.
+    Always,
 }
 
 /// What to do with documents whose live object no longer exists.

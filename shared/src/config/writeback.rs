@@ -16,8 +16,8 @@ const MAX_RECIPIENTS: u64 = 16;
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct WritebackConfig {
-    /// Whether write-back is enabled. It needs further RBAC permissions and the program `git` in the
-    /// image that runs it, for SSH addresses also `ssh`.
+    /// Whether write-back is enabled. It runs in a process with `--role writeback`, which needs the program `git`, and
+    /// for SSH addresses also `ssh`.
     pub enabled: bool,
     /// Whether a `GitProvider` can name a repository in the operator's own file system, as `file:///PATH`, or a server
     /// at a loopback, link-local or metadata address. With this setting, users who can write a `GitProvider` can make

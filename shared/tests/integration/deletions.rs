@@ -27,7 +27,7 @@ fn c40_only_our_own_objects_are_deleted_without_a_uid() {
             "cli/src/commands/smoke/life.rs",
             "controller/src/state/revisions.rs",
             "shared/runtime/src/deletion.rs",
-            "writeback/src/merge/store.rs",
+            "writeback/src/store.rs",
         ]
     );
 }

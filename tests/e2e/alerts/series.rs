@@ -23,14 +23,14 @@ const OF_TARGETS: [&str; 5] = ["instance", "job", "namespace", "pod", "app_kuber
 
 /// The processes of the test.
 struct Stage {
-    _operators: [Operator; 2],
+    _operators: [Operator; 3],
     _webhook: Webhook,
     _directory: tempfile::TempDir,
     prometheus: Prometheus,
 }
 
-/// An operator with successful and failed work, one without a licence that has a home and a `GitTarget`, and a webhook that has
-/// handled requests.
+/// An operator with successful and failed work, one without a licence that has a home, a writer with a `GitTarget`, and a webhook
+/// that has handled requests.
 async fn stage(cp: &ControlPlane) -> Result<Stage> {
     let files = ServingFiles::new()?;
     let webhook = Webhook::start(cp, &files, "").await?;
@@ -56,6 +56,7 @@ async fn stage(cp: &ControlPlane) -> Result<Stage> {
         "gate": { "mode": "Hybrid", "publicKeys": [SigningKey::generate()?.public().to_string()] },
     });
     let gated = Operator::start_with(cp.kubeconfig("gated", &Identity::Admin)?, &config.to_string(), &[]).await?;
+    let writer = Operator::start_writer(cp.kubeconfig("writer", &Identity::Admin)?, &config.to_string()).await?;
     let home = world.name("none");
     let objects = format!(
         "apiVersion: v1
@@ -68,9 +69,14 @@ metadata: {{ name: apps, namespace: {home} }}
 spec: {{ providerRef: {{ name: none }}, branch: main, path: apps }}"
     );
     cp.apply_yaml(&objects).await?;
-    let targets = [("controller", operator.admin()), ("gated", gated.admin()), ("webhook", webhook.admin())];
+    let targets = [
+        ("controller", operator.admin()),
+        ("gated", gated.admin()),
+        ("writer", writer.admin()),
+        ("webhook", webhook.admin()),
+    ];
     let prometheus = Prometheus::start(&targets).await?;
-    Ok(Stage { _operators: [operator, gated], _webhook: webhook, _directory: directory, prometheus })
+    Ok(Stage { _operators: [operator, gated, writer], _webhook: webhook, _directory: directory, prometheus })
 }
 
 /// Waits until a query returns a result.

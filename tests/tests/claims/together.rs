@@ -103,6 +103,8 @@ async fn f50_c114_with_prune_never_the_files_of_an_expired_namespace_stay_in_git
     let mut config = config(&team, "kept");
     config["writeback"] = json!({ "enabled": true, "allowLocal": true, "directory": directory.path() });
     let _operator = start(&team, &config).await?;
+    let _writer =
+        Operator::start_writer(team.cp.kubeconfig("kept-writer", &Identity::Admin)?, &config.to_string()).await?;
     team.claim("a", "1h").await?;
     team.says("a", "Usable").await?;
 
@@ -122,7 +124,7 @@ spec: {{ url: '{url}', secretRef: {{ name: git }}, commit: {{ window: 1s }} }}
 apiVersion: nsclass.io/v1alpha1
 kind: GitTarget
 metadata: {{ name: apps, namespace: kept }}
-spec: {{ providerRef: {{ name: origin }}, branch: main, path: apps, personManagers: [test-admin], allowedNamespaces: [kept--a] }}"
+spec: {{ providerRef: {{ name: origin }}, branch: main, path: apps, add: Always, personManagers: [test-admin], allowedNamespaces: [kept--a] }}"
     );
     team.cp.apply_yaml(&target).await?;
     let write = async |namespace: &str, name: &str| {

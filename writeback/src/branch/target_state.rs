@@ -19,8 +19,9 @@ use super::shared_images::SharedImages;
 use crate::{
     change::{Prune, Streamed, Target},
     git::Listing,
-    merge::{self, Agreed, Key, store::Stored},
+    merge::{self, Agreed, Key},
     report::{Refused, RefusedObject, State, TargetReport, verdict},
+    store::Stored,
 };
 
 /// Limits the lists for a watch that keeps failing.

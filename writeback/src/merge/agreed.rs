@@ -9,14 +9,13 @@ use std::{
 };
 
 use nsclass_manifests::{folder::Folder, identity::LiveId};
-use nsclass_shared::text::few;
+use nsclass_shared::{names::ADD_ANNOTATION, text::few};
 use rpds::{RedBlackTreeMapSync as Map, RedBlackTreeSetSync as Set};
 use serde_json::Value;
 
 use super::{
     conflict::{Conflict, sentences},
     documents::{Documents, content, includers},
-    going_back::{can_be_rolled_back, note_stated},
     hidden::Hidden,
     key::{ABSENT, Key, UNKNOWN},
     record::{ROOT, Record},
@@ -29,8 +28,6 @@ use waiting::Missing;
 pub(super) const ORPHAN_DELAY: Duration = Duration::from_hours(1);
 /// The maximum number of different conflicts in a message.
 const MAX_SHOWN: usize = 10;
-/// The maximum number of removed documents that are remembered.
-const MAX_REMOVED: usize = 1000;
 
 /// The part of the agreed state that is stored.
 pub(crate) type Records = Map<LiveId, Record>;
@@ -44,8 +41,8 @@ pub(crate) struct Agreed {
     pub(crate) listed: BTreeSet<Streamed>,
     /// Where and how it was listed.
     pub(super) bases: BTreeMap<Streamed, Arc<Basis>>,
-    /// The states of objects that an applier has made from another folder. Their documents can move into this one.
-    pub(super) foreign: Map<LiveId, Foreign>,
+    /// The states of objects without a document. A commit can add one, or move it in from another folder.
+    pub(super) foreign: Records,
     /// Deleted objects whose documents wait until it is known how much of the target is gone.
     pub(crate) missing: Map<LiveId, Missing>,
     /// The UIDs of terminating objects that are not in conflict. Each also waits in `missing` until its burst is over.
@@ -54,20 +51,8 @@ pub(crate) struct Agreed {
     pub(super) last_deletion: Option<Instant>,
     /// Documents whose object was never seen, and since when they are unchanged.
     pub(super) orphans: Map<LiveId, Instant>,
-    /// The last objects whose documents were removed with them. They are from this folder, whatever their marks say.
-    pub(super) removed: Set<LiveId>,
     /// The objects with a document for which an event has said that a class manages them.
     pub(super) left_to_class: Set<LiveId>,
-    /// The field managers that an event has reported as unknown.
-    pub(super) unknown_managers: Set<String>,
-}
-
-/// An applier's object that has no document in this folder.
-#[derive(Clone, Debug)]
-pub(super) struct Foreign {
-    pub(super) record: Record,
-    /// Whether an event has said that its edits are not written.
-    pub(super) is_reported: bool,
 }
 
 /// Begins the group in the name of the record with what an object has hidden. No API group does.
@@ -78,19 +63,11 @@ fn of_hidden(id: &LiveId) -> LiveId {
 }
 
 /// Whether a record is one with hidden places or values. These outlive their target.
-pub(super) fn hides(record: &Record) -> bool {
+pub(crate) fn hides(record: &Record) -> bool {
     record.hidden.as_ref().is_some_and(|hidden| hidden.hides())
 }
 
 impl Agreed {
-    /// Remembers that the document of this object was removed.
-    pub(super) fn note_removed(&mut self, id: &LiveId) {
-        if self.removed.size() >= MAX_REMOVED {
-            self.removed = Set::default();
-        }
-        self.removed.insert_mut(id.clone());
-    }
-
     /// Whether the rules for this object select by labels.
     pub(crate) fn has_selectors(&self, id: &LiveId) -> bool {
         self.bases.get(&Streamed::around(id)).is_some_and(|basis| !basis.selectors().is_empty())
@@ -137,12 +114,7 @@ impl Agreed {
             let Some(document) = documents.take(id) else { continue };
             self.observe(key, id, &document, None);
             let document = content(document);
-            self.update(id, |record| {
-                withdraw(key, record, &document);
-                if can_be_rolled_back(id) {
-                    note_stated(key, record, &document);
-                }
-            });
+            self.update(id, |record| withdraw(key, record, &document));
         }
         let all: Vec<LiveId> = self.orphans.keys().cloned().collect();
         for id in edited.unwrap_or(&all) {
@@ -197,14 +169,20 @@ impl Agreed {
         }
     }
 
-    /// Says how many of the watched objects have a document. Those that can never get one, such as the objects of a
+    /// Says how many of the watched objects have a document, and how to add one. Those that can never get one, such as the objects of a
     /// controller, do not count.
     pub(crate) fn coverage(&self, folder: &Folder) -> String {
         let selected = self.records.iter().filter(|(_, record)| !record.is_unselected).map(|(id, _)| id);
         let known = selected.chain(self.foreign.keys());
         let watched: Vec<_> = known.filter(|id| self.listed.contains(&Streamed::around(id))).collect();
         let with_document = watched.iter().filter(|id| folder.find(id).is_some()).count();
-        format!("{with_document} of {} watched objects have a document", watched.len())
+        let counts = format!("{with_document} of {} watched objects have a document", watched.len());
+        match watched.len() - with_document {
+            0 => counts,
+            rest => format!(
+                "{counts}, and {rest} without. To add a hand-made object, annotate it with {ADD_ANNOTATION}=true"
+            ),
+        }
     }
 
     /// Whether a rule selects this object, and it existed when it was last compared.

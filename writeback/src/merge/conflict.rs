@@ -22,10 +22,10 @@ pub(crate) enum Conflict {
     Replaced(Vec<String>),
     /// These fields have a new `${NAME}`, and it is not known whether Flux would replace it.
     NewVariables(Vec<String>),
-    /// A rollback cannot be written whole because of these fields.
-    RolledBack(Vec<String>),
-    /// An apply has given these fields earlier values of the document.
-    Reverted(Vec<String>),
+    /// A person has changed these fields, and they still have words that an applier has set there.
+    AppliedWords(Vec<String>),
+    /// These fields are gone, and nothing shows that a person has removed them.
+    Removed(Vec<String>),
     Replicas,
     Encrypted,
     DocumentDeleted,
@@ -38,9 +38,11 @@ impl Conflict {
     /// The paths of a change that is withheld although Git has not changed, and the reason.
     pub(super) fn withheld(&self) -> Option<(&[String], &'static str)> {
         match self {
-            Self::Hidden(paths) | Self::Replaced(paths) => Some((paths, "that place is hidden")),
+            Self::Hidden(paths) | Self::Replaced(paths) | Self::AppliedWords(paths) => {
+                Some((paths, "that place is hidden"))
+            }
             Self::NewVariables(paths) => Some((paths, "it has a new ${…}, which Flux may replace")),
-            Self::RolledBack(paths) | Self::Reverted(paths) => Some((paths, "it brought back an older value")),
+            Self::Removed(paths) => Some((paths, "nothing shows who has removed it")),
             _ => None,
         }
     }
@@ -96,14 +98,14 @@ impl fmt::Display for Conflict {
                 "{} has a new ${{…}}, which Flux may replace, so no change of this object but spec.replicas is written; set spec.substituted of the GitTarget if its Kustomization has postBuild, or else annotate the object with {SUBSTITUTE_KEY}=disabled",
                 few(paths)
             ),
-            Self::RolledBack(paths) => write!(
+            Self::AppliedWords(paths) => write!(
                 f,
-                "it was rolled back, and {} has changed in Git too, or has a value that was not seen in the document and can be an old secret. So no change of this object but spec.replicas is written; undo the rollback, or {BY_HAND}",
+                "{} still has a part of a value that no person has named and that Git lacks, so this field is not written; apply the folder, replace the whole value, or {BY_HAND}",
                 few(paths)
             ),
-            Self::Reverted(paths) => write!(
+            Self::Removed(paths) => write!(
                 f,
-                "kubectl apply has brought back an earlier value of {}, as from an old checkout, so the other changes of this object wait; pull and apply the folder, or commit the live value",
+                "{} was removed, and Kubernetes does not record who did it; remove the field in Git too, or apply the folder",
                 few(paths)
             ),
             Self::Replicas => f.write_str(

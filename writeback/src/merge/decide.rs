@@ -6,26 +6,28 @@
 
 use std::{
     cell::LazyCell,
-    collections::{HashMap, HashSet},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
     sync::Arc,
 };
 
 use nsclass_manifests::{folder::Folder, identity::LiveId};
-use nsclass_shared::text::first_few;
+use nsclass_shared::{names::ADD_ANNOTATION, text::first_few};
 use serde_json::Value;
 
 use super::{
-    agreed::{Agreed, Foreign},
+    agreed::Agreed,
     classes::{is_managed, was_managed},
     conflict::Conflict,
     deletions,
     documents::{Documents, document_hash, includers, is_secret, is_unlisted},
-    hidden::{Hidden, SUBSTITUTE_KEY, values::HiddenValues},
+    fields::MergeFindings,
+    hidden::{Hidden, SUBSTITUTE_KEY, values::HiddenValues, words::AppliedWords},
     key::{Key, UNKNOWN},
-    object::{LiveVersion, Outcome, compare, is_edited_since},
+    managers::Role,
+    object::{Outcome, compare},
     options::Inputs,
     origin::Origin,
-    present::Afterwards,
+    present::{Afterwards, LiveVersion},
     record::{ROOT, Record},
 };
 use crate::change::{
@@ -35,8 +37,10 @@ use crate::change::{
 
 /// The maximum number of notes about one batch.
 const MAX_NOTES: usize = 10;
-/// The maximum number of unknown field managers that are reported for one target. A client can choose any name.
-const MAX_UNKNOWN_MANAGERS: usize = 100;
+/// How many objects one warning about a field manager names, so that it fits into an event.
+const OBJECTS_PER_WARNING: usize = 5;
+/// The maximum number of warnings about one batch.
+const MAX_WARNINGS: usize = 100;
 
 /// The decision about a batch.
 #[derive(Default)]
@@ -71,12 +75,15 @@ pub(crate) fn decide(inputs: &Inputs<'_>, agreed: Agreed, work: &Work, only_repl
     let hidden_values = HiddenValues::new(inputs.folder, agreed.all_hidden().flat_map(Hidden::values).collect());
     let documents = Documents::new(inputs.folder);
     let out = Decided { before: agreed.clone(), after: agreed, ..Decided::default() };
-    let mut decider = Decider { inputs, documents, is_substituted, hidden_values, only_replicas, out };
+    let unlisted = BTreeMap::new();
+    let mut decider = Decider { inputs, documents, is_substituted, hidden_values, only_replicas, unlisted, out };
     match work {
         Work::Changes(steps) => decider.changes(steps),
         Work::Resync(list) => decider.list(list),
         Work::Deletions(steps) => decider.due_deletions(steps),
     }
+    decider.report_unlisted();
+    decider.out.not_written.truncate(MAX_WARNINGS);
     decider.out
 }
 
@@ -93,8 +100,9 @@ impl Decided {
                     self.after.bases.get(&Streamed::around(id)).and_then(|basis| basis.namespace_uid.as_ref());
                 let namespace = namespace_uid.map(|uid| key.text(ROOT, uid));
                 let first_record = || hash().map(|document| Record { document, namespace, ..Record::default() });
-                let kept_record = self.healed.get(id).or(self.before.records.get(id));
-                agreed.set(id, kept_record.cloned().or_else(first_record));
+                let kept_record =
+                    self.healed.get(id).cloned().or_else(|| self.before.records.get(id).map(Record::kept));
+                agreed.set(id, kept_record.or_else(first_record));
                 // The request to prune is that of the latest version, whatever has become of its edits.
                 if let Some(latest) = self.after.records.get(id) {
                     agreed.update(id, |record| record.asks_to_prune = latest.asks_to_prune);
@@ -133,6 +141,8 @@ struct Decider<'a> {
     is_substituted: bool,
     hidden_values: HiddenValues<'a>,
     only_replicas: &'a HashSet<LiveId>,
+    /// The objects with changes that are not written, by the command or the unknown manager that has made them.
+    unlisted: BTreeMap<(String, Role), BTreeSet<LiveId>>,
     out: Decided,
 }
 
@@ -303,20 +313,8 @@ impl Decider<'_> {
             return;
         }
 
-        let version = LiveVersion {
-            id,
-            object,
-            later: None,
-            is_listed: false,
-            escapes: false,
-            is_literal: false,
-            is_healed: false,
-            had_document: false,
-            only_replicas: false,
-        };
-
         let before = self.out.after.records.get(id);
-        let outcome = compare(self.inputs, version, document, before);
+        let outcome = self.compare(LiveVersion::of(id, object), document, before, None);
         if outcome.write.is_none()
             && let Some(record) = outcome.record
         {
@@ -331,7 +329,7 @@ impl Decider<'_> {
         id: &LiveId,
         object: &Arc<Value>,
         document: &mut Option<Value>,
-        foreign: Option<&Foreign>,
+        foreign: Option<&Record>,
         is_listed: bool,
     ) -> Option<What> {
         let Inputs { key, present, .. } = self.inputs;
@@ -345,7 +343,7 @@ impl Decider<'_> {
         // Nothing is agreed in a namespace that was made again.
         let namespace_uid =
             self.out.after.bases.get(&Streamed::around(id)).and_then(|basis| basis.namespace_uid.as_ref());
-        let moved_here = if document.is_some() { foreign.map(|foreign| &foreign.record) } else { None };
+        let moved_here = if document.is_some() { foreign } else { None };
         let mut before = self.out.after.records.get(id).or(moved_here).cloned();
         let is_of_former_namespace = |record: &mut Record| namespace_uid.is_some_and(|uid| !record.is_in(key, uid));
         let former_record = before.take_if(is_of_former_namespace);
@@ -358,15 +356,12 @@ impl Decider<'_> {
             escapes: !is_literal && self.is_substituted && can_be_substituted(id, object),
             is_literal,
             is_healed,
-            had_document: self.out.after.removed.contains(id),
             only_replicas: self.only_replicas.contains(id),
         };
-        let mut outcome = compare(self.inputs, version, document.as_ref(), before.as_ref());
-        let of_applier = outcome.of_applier.take();
-        if let Some((found, is_applied)) = of_applier
-            && let Some(document) = document.as_ref()
-        {
-            self.out.after.learn(id, |hidden| hidden.observe_applier(key, [document, object], &found, is_applied));
+        let mut outcome = self.compare(version, document.as_ref(), before.as_ref(), foreign);
+        if let Some((is_applied, document)) = outcome.is_applied.zip(document.as_ref()) {
+            let found = &outcome.found.of_applier;
+            self.out.after.learn(id, |hidden| hidden.observe_applier(key, [document, object], found, is_applied));
             self.is_substituted |= found.is_substituted;
         }
 
@@ -378,14 +373,16 @@ impl Decider<'_> {
             return None;
         }
 
-        self.report_unknown_managers(id, &outcome.unknown_managers);
+        for manager in std::mem::take(&mut outcome.found.unlisted) {
+            self.unlisted.entry(manager).or_default().insert(id.clone());
+        }
         self.hide(version, document.as_ref(), before.as_ref(), &mut outcome);
         // The history of the document outlives the namespace, because the applier can still apply an old commit.
         if let (Some(record), Some(former_record)) = (&mut outcome.record, former_record) {
             record.remember(former_record.earlier);
             record.withdrawn.extend(former_record.withdrawn);
         }
-        self.record_outcome(version, &mut outcome, before.as_ref(), foreign);
+        self.record_outcome(version, &mut outcome, before.as_ref());
 
         let new_document = document.insert(outcome.write?);
         if is_literal {
@@ -395,6 +392,18 @@ impl Decider<'_> {
         Some(What::Put(Arc::new(outcome.substituted.unwrap_or_else(|| new_document.clone()))))
     }
 
+    fn compare(
+        &self,
+        version: LiveVersion<'_>,
+        document: Option<&Value>,
+        before: Option<&Record>,
+        foreign: Option<&Record>,
+    ) -> Outcome {
+        let no_words = AppliedWords::default();
+        let words = self.out.after.hidden(version.id).map_or(&no_words, |hidden| &hidden.words);
+        compare(self.inputs, version, document, before, foreign, words)
+    }
+
     /// Whether nothing replaces a `${NAME}` in the document.
     fn is_literal(&self, id: &LiveId, document: &Value) -> bool {
         let Some(hidden) = self.out.after.hidden(id) else { return false };
@@ -402,13 +411,7 @@ impl Decider<'_> {
     }
 
     /// Reports the findings of an outcome, and moves its records and its conflict into the agreed state.
-    fn record_outcome(
-        &mut self,
-        version: LiveVersion<'_>,
-        outcome: &mut Outcome,
-        before: Option<&Record>,
-        foreign: Option<&Foreign>,
-    ) {
+    fn record_outcome(&mut self, version: LiveVersion<'_>, outcome: &mut Outcome, before: Option<&Record>) {
         let id = version.id;
 
         // The applier's reset ends this conflict before anybody sees it.
@@ -421,14 +424,6 @@ impl Decider<'_> {
             self.out.overwritten.insert(id.clone());
         }
         self.add_notes(id, outcome);
-        // An object without a document has no record that would tell a new edit from an old one.
-        let is_anonymous_edit_new = outcome.has_anonymous_edit && foreign.is_none();
-        if is_anonymous_edit_new && self.out.not_written.len() < MAX_NOTES {
-            self.out.not_written.push(format!(
-                "the edit of {id} is not written, because the object has no managedFields that would show who made it; \
-                 to keep the edit, make it in Git"
-            ));
-        }
         self.out.differs |= outcome.differs;
 
         if is_secret(id)
@@ -441,12 +436,7 @@ impl Decider<'_> {
         self.out.after.set(id, record);
 
         if let Some(record) = outcome.foreign.take() {
-            let is_reported = match foreign {
-                Some(earlier) if earlier.is_reported => true,
-                Some(earlier) => self.report_edit(version, earlier),
-                None => outcome.has_anonymous_edit,
-            };
-            self.out.after.foreign.insert_mut(id.clone(), Foreign { record, is_reported });
+            self.out.after.foreign.insert_mut(id.clone(), record);
         }
         if let Some(conflict) = outcome.conflict.take() {
             self.out.after.conflicts.insert_mut(id.clone(), conflict);
@@ -454,56 +444,56 @@ impl Decider<'_> {
     }
 
     fn add_notes(&mut self, id: &LiveId, outcome: &Outcome) {
-        note(&mut self.out.undone, id, &outcome.undone, "an applier has undone it");
-        note(
-            &mut self.out.notes,
-            id,
-            &outcome.variables,
-            "the document has a variable there; change the value of the variable",
-        );
-        note(&mut self.out.notes, id, &outcome.nulls, "this null can only be added or removed by hand");
-        note(&mut self.out.notes, id, &outcome.injected, "admission has added that element");
-        if outcome.is_copy {
-            note(&mut self.out.notes, id, &["its existence".into()], "it has the tracking marks of Flux or Argo CD");
-        }
-        if !outcome.rolled_back.is_empty() {
-            self.out.not_written.push(format!(
+        let found = &outcome.found;
+        let notes = &mut self.out.notes;
+        note(&mut self.out.undone, id, &found.undone, "an applier has undone it");
+        note(notes, id, &found.variables, "the document has a variable there; change the value of the variable");
+        note(notes, id, &found.nulls, "this null can only be added or removed by hand");
+        note(notes, id, &found.injected, "admission has added that element");
+
+        let warning = if outcome.is_request_refused {
+            format!(
+                "{id} gets no document in spite of {ADD_ANNOTATION}, because a tool, a controller or a class has made \
+                 it, or it has the tracking marks of one; add its manifest in Git, and remove the annotation"
+            )
+        } else if outcome.foreign.is_some() && found.is_edited {
+            format!(
+                "the edits of {id} are not written, because the folder has no document for it. To add a hand-made object, \
+                 annotate it with {ADD_ANNOTATION}=true. Otherwise check that spec.path is the folder with its manifest"
+            )
+        } else if outcome.has_anonymous_edit {
+            format!(
+                "the edit of {id} is not written, because the object has no managedFields that would show who made it; \
+                 to keep the edit, make it in Git"
+            )
+        } else if !found.rolled_back.is_empty() {
+            format!(
                 "{id} may have been rolled back while it was not watched: Git has changed {:.300}, but a person has set \
                  the old value. The next apply brings the value of Git; to prevent that, revert its commit",
-                first_few(&outcome.rolled_back, ", ")
-            ));
-        }
+                first_few(&found.rolled_back, ", ")
+            )
+        } else {
+            return;
+        };
+        self.out.not_written.push(warning);
     }
 
-    /// Warns once of each field manager that is on no list, because it can be the client of a person.
-    fn report_unknown_managers(&mut self, id: &LiveId, names: &[String]) {
-        for name in names {
-            let reported = &mut self.out.after.unknown_managers;
-            let is_full = reported.size() >= MAX_UNKNOWN_MANAGERS || self.out.not_written.len() >= MAX_NOTES;
-            if is_full || reported.contains(name) {
-                continue;
+    /// Names the objects that a command or an unknown manager has changed.
+    fn report_unlisted(&mut self) {
+        for ((name, role), objects) in &self.unlisted {
+            let advice = if *role == Role::Command {
+                "only kubectl edit, patch, set, label, annotate and scale name their change. To keep it, make it in Git"
+            } else {
+                "it is not known as a person. If people use it, add it to spec.personManagers, and commit its earlier \
+                 edits by hand. If it is a tool, add it to spec.ignoreManagers"
+            };
+            let objects: Vec<_> = objects.iter().map(LiveId::to_string).collect();
+            for objects in objects.chunks(OBJECTS_PER_WARNING).map(|objects| objects.join(", ")) {
+                self.out.not_written.push(format!(
+                    "the field manager {name:?} has changed {objects}, and the change is not written to Git, because {advice}"
+                ));
             }
-
-            reported.insert_mut(name.clone());
-            self.out.not_written.push(format!(
-                "the field manager {name:?} has written {id}, and is not known as a person, so its changes are not \
-                 written to Git. If people use it, add it to spec.personManagers, and commit its earlier edits by hand. \
-                 If it is a tool, add it to spec.ignoreManagers"
-            ));
         }
-    }
-
-    /// Warns if a person has edited an applier's object that has no document. Returns whether it has warned.
-    fn report_edit(&mut self, version: LiveVersion<'_>, before: &Foreign) -> bool {
-        let warns = self.out.not_written.len() < MAX_NOTES && is_edited_since(self.inputs, version, &before.record);
-        if warns {
-            self.out.not_written.push(format!(
-                "the edits of {} are not written, because an applier created the object, and the folder has no document for it; \
-                 check that spec.path is the folder with its manifest",
-                version.id
-            ));
-        }
-        warns
     }
 
     /// Whether Flux applies the object, and nothing has shown that it replaces the variables of the folder.
@@ -540,12 +530,12 @@ impl Decider<'_> {
         };
 
         let write_nothing = || {
-            let record = if document.is_some() { before.cloned() } else { None };
+            let record = if document.is_some() { before.map(Record::kept) } else { None };
             Outcome { record, differs: true, ..Outcome::default() }
         };
         // The number of replicas depends on no other field, so it need not wait for them (F63).
         let write_only_replicas = || {
-            let scaled = compare(self.inputs, LiveVersion { only_replicas: true, ..version }, document, before);
+            let scaled = self.compare(LiveVersion { only_replicas: true, ..version }, document, before, None);
             let is_safe = scaled.write.as_ref().zip(document).is_some_and(|(new, old)| {
                 new["spec"]["replicas"] != old["spec"]["replicas"] && revealed(new).is_empty()
             });
@@ -566,11 +556,11 @@ impl Decider<'_> {
                 *outcome = write_only_replicas();
             }
             outcome.conflict = conflict;
-        } else if let Some(Conflict::RolledBack(paths) | Conflict::Reverted(paths)) = &mut outcome.conflict {
+        } else if let Some(Conflict::AppliedWords(paths)) = &mut outcome.conflict {
             *paths = paths.iter().map(safe_path).collect();
         }
 
-        let Outcome { undone, variables, nulls, injected, rolled_back, .. } = outcome;
+        let MergeFindings { undone, variables, nulls, injected, rolled_back, .. } = &mut outcome.found;
         for paths in [undone, variables, nulls, injected, rolled_back] {
             *paths = paths.iter().map(safe_path).collect();
             paths.dedup();
@@ -656,7 +646,6 @@ impl Decider<'_> {
             if !is_unchanged {
                 self.out.overwritten.insert(id.clone());
             }
-            self.out.after.note_removed(id);
             return true;
         }
 

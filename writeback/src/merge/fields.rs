@@ -8,6 +8,7 @@
 //! | no | yes | the live value is written |
 //! | yes | no | Git stays, and waits for the applier, such as Flux |
 //! | yes | yes | a conflict, which the live value wins only with `keeps_live` |
+//! | no | removed, by anybody | the same |
 
 use std::collections::BTreeMap;
 
@@ -15,10 +16,11 @@ use nsclass_manifests::{env, live::means_the_same};
 use serde_json::{Value, json};
 
 use super::{
-    going_back::{GoingBack, is_earlier, is_proven},
-    hidden::{substituted_keys, variable_texts},
-    key::{ABSENT, Key, UNKNOWN},
-    origin::Manager,
+    hidden::{substituted_keys, variable_texts, words::AppliedWords},
+    key::{ABSENT, REMOVED, UNKNOWN},
+    managers::Role,
+    options::Inputs,
+    present::LiveVersion,
     record::{Field, Record},
     shape::{Children, PathStep, Shape, display, has_labels, interleave, is_blank, is_collection, is_replicas},
     unseen::{OfApplier, Unseen, new_texts, only_adds_keys, texts},
@@ -45,6 +47,12 @@ pub(super) struct MergeFindings {
     pub(super) fields: Vec<Field>,
     /// The paths of the fields in conflict.
     pub(super) conflicts: Vec<String>,
+    /// Those among them that were removed, and nothing shows by whom.
+    pub(super) removed: Vec<String>,
+    /// Those among them that a person has changed, and that still have words of an applier.
+    pub(super) with_applied_words: Vec<String>,
+    /// The commands and unknown managers whose changes are not written.
+    pub(super) unlisted: BTreeMap<String, Role>,
     /// The paths of changes that a later version has undone.
     pub(super) undone: Vec<String>,
     /// The paths of changes that only gave a variable another value.
@@ -70,31 +78,19 @@ pub(super) struct MergeFindings {
     /// Whether a controller or an applier changed such a field.
     pub(super) is_changed_by_tool: bool,
     pub(super) of_applier: OfApplier,
-    pub(super) going_back: GoingBack,
     /// The hashes of the values that the document no longer has.
     pub(super) replaced: Vec<u64>,
     /// How many changes of Git are not live yet.
-    unapplied: usize,
+    pub(super) unapplied: usize,
 }
 
 /// One merge.
-#[allow(clippy::struct_excessive_bools, reason = "they are independent settings")]
 pub(super) struct Merge<'a> {
-    pub(super) key: &'a Key,
+    pub(super) inputs: &'a Inputs<'a>,
+    pub(super) version: LiveVersion<'a>,
     pub(super) before: &'a Record,
     pub(super) writers: &'a Writers<'a>,
-    pub(super) keeps_live: bool,
-    pub(super) is_overlay: bool,
-    /// Whether nothing replaces a `${NAME}` in the document.
-    pub(super) is_literal: bool,
-    /// Whether an applier has reset the object right after this version.
-    pub(super) is_healed: bool,
-    /// Whether its kind is a custom one, whose defaults are not known.
-    pub(super) is_custom: bool,
-    /// Whether `kubectl rollout undo` knows its kind.
-    pub(super) can_be_rolled_back: bool,
-    /// Whether all changes but that of `spec.replicas` stay open.
-    pub(super) only_replicas: bool,
+    pub(super) words: &'a AppliedWords,
     pub(super) path: Vec<PathStep>,
     pub(super) found: MergeFindings,
 }
@@ -109,8 +105,8 @@ impl Merge<'_> {
     }
 
     fn hashes(&self, path: u64, sides: Sides<'_>) -> Field {
-        let live = self.key.value(path, sides.live);
-        let git = if sides.git == sides.live { live } else { self.key.value(path, sides.git) };
+        let live = self.inputs.key.value(path, sides.live);
+        let git = if sides.git == sides.live { live } else { self.inputs.key.value(path, sides.git) };
         Field { path, live, git, shape: 0, is_equal: true }
     }
 
@@ -134,17 +130,20 @@ impl Merge<'_> {
             let live_texts = texts(sides.live);
             variables.iter().all(|text| live_texts.contains(text))
         };
-        if (!is_same || !variables.is_empty()) && self.writers.of(&self.path, sides.live) == Writer::Applier {
+        let is_applied =
+            (!is_same || !variables.is_empty()) && self.writers.of(&self.path, sides.live) == Writer::Applier;
+        // kubectl sends a file as it is, which says nothing about the tool that usually applies it.
+        if is_applied && self.writers.is_applied_by(Role::is_tool, &self.path) {
             self.found.of_applier.is_substituted |= is_same && !is_verbatim;
             if is_verbatim {
                 self.found.of_applier.literals.extend(variables);
             }
-            if !is_same && let Some(unseen) = self.unseen(sides, before, now) {
-                self.found.of_applier.unseen.push(unseen);
-            }
+        }
+        if is_applied && !is_same {
+            self.note_applied_value(sides, before, now);
         }
 
-        if is_same && (is_verbatim || !self.is_literal) {
+        if is_same && (is_verbatim || !self.version.is_literal) {
             let is_edited = self.is_edited(before, now, sides);
             self.found.is_edited |= is_edited;
             self.found.is_changed_by_tool |=
@@ -170,12 +169,8 @@ impl Merge<'_> {
             self.found.of_applier.unseen.push(Unseen { path: self.path.clone(), texts: Vec::new(), is_certain: false });
         }
 
-        if self.holds_older_value(sides, before, now) {
-            self.found.differs = true;
-            self.found.has_open_edit = true;
-            self.found.unapplied += usize::from(before.git != now.git);
-            self.found.fields.push(Field { shape: 0, ..before });
-            return sides.git.cloned();
+        if self.before.unproven.contains(&now.path) {
+            self.found.of_applier.other_fields.push(self.path.clone());
         }
 
         let is_current = sides.present == sides.live;
@@ -184,36 +179,6 @@ impl Merge<'_> {
             return sides.git.cloned();
         }
         self.replace_with_live(sides, before, now)
-    }
-
-    /// Notes whether a person has brought back an older value of this field. Returns whether it must not be written.
-    fn holds_older_value(&mut self, sides: Sides<'_>, before: Field, now: Field) -> bool {
-        let Some(wanted) = sides.wanted else { return false };
-        if !matches!(self.writer_of_change(before, now, sides.live), Some(Writer::Person | Writer::Unclear)) {
-            return false;
-        }
-
-        let is_rollback = self.can_be_rolled_back
-            && (self.writers.is_set_with(&self.path, Manager::is_rollback) || self.before.unproven.contains(&now.path));
-        if is_rollback {
-            self.found.going_back.has_rollback = true;
-            let value = self.writers.owned(&mut self.path, wanted, sides.live);
-            if is_proven(self.key, self.before, (&self.path, now.path), &value) {
-                return false;
-            }
-            self.found.going_back.unproven.push((now.path, display(&self.path)));
-            return true;
-        }
-
-        let is_reverted = self.writers.is_set_with(&self.path, Manager::is_kubectl_apply)
-            && sides.present == sides.live
-            && is_earlier(self.key, self.before, now.path, wanted);
-        if is_reverted && self.keeps_live {
-            self.found.overwrites = true;
-        } else if is_reverted {
-            self.found.going_back.reverted.push(display(&self.path));
-        }
-        is_reverted && !self.keeps_live
     }
 
     /// Replaces the value of Git with the live one, and records the new state of the field.
@@ -233,26 +198,44 @@ impl Merge<'_> {
         taken
     }
 
-    /// The difference in a field that an applier owns, unless it is a default, or a value that the document had
-    /// earlier.
+    /// Hides what an applier has made of this field, and notes the managers to report.
+    fn note_applied_value(&mut self, sides: Sides<'_>, before: Field, now: Field) {
+        let is_default = self.version.is_custom()
+            && match (sides.git, sides.wanted) {
+                (Some(own), Some(wanted)) => only_adds_keys(own, wanted),
+                (Some(_), None) => false,
+                (None, _) => matches!(self.path.last(), Some(PathStep::Key(_))) && !self.writers.has_sent(&self.path),
+            };
+        let is_of_deployer = self.writers.is_applied_by(|role| role == Role::Deployer, &self.path);
+        if is_of_deployer && !is_default {
+            let unseen = self.unseen(sides, before, now);
+            self.found.of_applier.unseen.extend(unseen);
+        }
+
+        let is_metadata = matches!(self.path.first(), Some(PathStep::Key(key)) if key == "metadata");
+        if before.live != now.live && (!is_default || is_metadata) {
+            self.found.unlisted.extend(self.writers.unlisted(&self.path, sides.live.is_none()));
+            if !is_of_deployer {
+                self.found.of_applier.other_fields.push(self.path.clone());
+            }
+        }
+    }
+
+    /// The difference in a field that Flux, Argo CD or Helm owns, unless it is a value that the document had earlier.
     fn unseen(&self, sides: Sides<'_>, before: Field, now: Field) -> Option<Unseen> {
         let wanted = sides.wanted.filter(|wanted| !is_blank(Some(wanted)))?;
 
         let is_behind = before.live == now.live && before.git != now.git && before.git != UNKNOWN;
-        let was_stated =
-            [now.live, self.key.value(now.path, Some(wanted))].iter().any(|hash| self.before.earlier.contains(hash));
-        let is_default = self.is_custom
-            && match sides.git {
-                Some(own) => only_adds_keys(own, wanted),
-                None => matches!(self.path.last(), Some(PathStep::Key(_))) && !self.writers.has_sent(&self.path),
-            };
+        let was_stated = [now.live, self.inputs.key.value(now.path, Some(wanted))]
+            .iter()
+            .any(|hash| self.before.earlier.contains(hash));
 
         let has_changed_alone = before.git == now.git && before.live != now.live && before.live != UNKNOWN;
         // What replaces a text of the document can be the value of a placeholder.
         let is_added_label =
             has_labels(&self.path) && texts(sides.git).iter().all(|own| texts(Some(wanted)).contains(own));
 
-        if is_behind || was_stated || is_default {
+        if is_behind || was_stated {
             return None;
         }
         Some(Unseen {
@@ -267,7 +250,8 @@ impl Merge<'_> {
     }
 
     fn changed_by(&self, before: Field, now: Field, sides: Sides<'_>) -> Option<Writer> {
-        (before.live != now.live).then(|| self.writers.of(&self.path, sides.live))
+        (before.live != now.live && (before.live != REMOVED || sides.live.is_some()))
+            .then(|| self.writers.of(&self.path, sides.live))
     }
 
     /// A structure that one side lacks is one field, because a part of it would not be valid.
@@ -284,9 +268,11 @@ impl Merge<'_> {
     /// `is_current` says that the latest version of the object still has this live value.
     fn takes_live(&mut self, before: Field, now: Field, live: Option<&Value>, is_current: bool) -> bool {
         let git_changed = before.git != now.git;
+        let keeps_live = self.inputs.options.keeps_live();
+        let only_replicas = self.version.only_replicas;
         // A default that came from a field that was just written, such as `targetPort`, must be stated now.
         let is_implied = before.live == now.live && before.is_equal && !git_changed && self.found.is_changed;
-        if is_implied && !self.only_replicas && !self.writers.is_injected(&self.path) {
+        if is_implied && !only_replicas && !self.writers.is_injected(&self.path) {
             return true;
         }
 
@@ -308,34 +294,52 @@ impl Merge<'_> {
                 after = left_open;
             }
             // The edit is no longer live.
-            Some(Writer::Person | Writer::Unclear) if !is_current || (self.is_healed && git_changed) => {
+            Some(Writer::Person | Writer::Unclear | Writer::Unrecorded)
+                if !is_current || (self.version.is_healed && git_changed) =>
+            {
                 self.found.undone.push(display(&self.path));
                 self.found.has_open_edit = true;
                 after = left_open;
             }
-            Some(Writer::Person | Writer::Unclear) if self.only_replicas && !is_replicas(&self.path) => {
+            // This is recorded at once, or the next write of a person would count as the removal.
+            Some(Writer::Unrecorded) if now.live == ABSENT && !git_changed && (!keeps_live || only_replicas) => {
+                self.found.conflicts.push(display(&self.path));
+                self.found.removed.push(display(&self.path));
+                after.live = REMOVED;
+            }
+            Some(Writer::Person | Writer::Unclear | Writer::Unrecorded)
+                if only_replicas && !is_replicas(&self.path) =>
+            {
+                self.found.has_open_edit = true;
+                after = left_open;
+            }
+            Some(Writer::Person | Writer::Unclear | Writer::Unrecorded) if self.has_applied_words(now, live) => {
+                self.found.conflicts.push(display(&self.path));
+                self.found.with_applied_words.push(display(&self.path));
                 self.found.has_open_edit = true;
                 after = left_open;
             }
             // An autoscaler never agrees with the document, so there is no agreement to wait for.
             Some(Writer::Controller) if before.git == UNKNOWN => after.git = now.git,
-            // The live value looks unchanged, but a person may have set it again after the commit was applied.
-            None if git_changed && self.writers.is_only_of_person_since(&self.path, self.before.last_write()) => {
+            // The live value looks unchanged, but somebody may have set it again after the commit was applied.
+            None if git_changed
+                && self.version.is_listed
+                && self.writers.is_only_by_hand_since(&self.path, self.before) =>
+            {
                 self.found.rolled_back.push(display(&self.path));
             }
             None | Some(Writer::Applier | Writer::Controller | Writer::Nobody) => {}
-            Some(writer @ (Writer::Person | Writer::Unclear)) => {
-                let is_conflict = git_changed || writer == Writer::Unclear;
+            Some(writer @ (Writer::Person | Writer::Unclear | Writer::Unrecorded)) => {
+                let is_conflict = git_changed || writer != Writer::Person;
                 // What an applier set can contain the values of variables that the document no longer names.
-                let would_restore =
-                    now.git == ABSENT && (is_conflict || !before.is_equal) && self.writers.has_applied(&self.path);
+                let would_restore = now.git == ABSENT && (is_conflict || !before.is_equal) && self.has_unhidden_part();
                 let is_removed_by_commit = live.is_none() && self.before.withdrawn.contains(&now.path);
-                // `keeps_live` lets only a person's change win. A missing field shows one only if it was seen to go.
-                let shows_person = writer == Writer::Person && (live.is_some() || before.live != UNKNOWN);
-                let wins = !is_conflict || (self.keeps_live && shows_person);
+                // `keeps_live` lets no change of an applier win. A missing field counts only if it was seen to go.
+                let may_be_person = writer != Writer::Unclear && (live.is_some() || before.live != UNKNOWN);
+                let wins = !is_conflict || (keeps_live && may_be_person);
                 if !would_restore && !is_removed_by_commit && wins {
                     self.found.is_changed = true;
-                    self.found.overwrites |= is_conflict;
+                    self.found.overwrites |= git_changed;
                     return true;
                 }
                 self.found.conflicts.push(display(&self.path));
@@ -349,10 +353,25 @@ impl Merge<'_> {
         false
     }
 
+    /// Whether the live value has a part of what an applier has set in this field.
+    fn has_applied_words(&self, now: Field, live: Option<&Value>) -> bool {
+        let has_words = |value| self.words.are_in(self.inputs.key, &self.path, self.writers.object, value);
+        live.is_some_and(|value| has_words(value) || self.before.unproven.contains(&now.path))
+    }
+
+    /// Whether an applier has set a part of this field whose words may not be known.
+    fn has_unhidden_part(&self) -> bool {
+        let is_of_deployer = self.writers.is_applied_by(|role| role == Role::Deployer, &self.path);
+        self.writers.has_applied(&self.path) && (is_of_deployer || self.version.is_custom())
+    }
+
     /// Who has changed the live value of a field whose sides differ. `None` if that value has not changed.
     fn writer_of_change(&self, before: Field, now: Field, live: Option<&Value>) -> Option<Writer> {
         if before.live == now.live {
             return None;
+        }
+        if before.live == REMOVED && now.live == ABSENT {
+            return Some(Writer::Unrecorded);
         }
         if self.is_changed_by_admission(before, now, live) {
             return Some(Writer::Nobody);
@@ -364,7 +383,7 @@ impl Merge<'_> {
     fn is_changed_by_admission(&self, before: Field, now: Field, live: Option<&Value>) -> bool {
         live.is_some()
             && ![now.live, UNKNOWN].contains(&before.live)
-            && self.writers.is_changed_by_admission(&self.path, self.key, &self.before.writes)
+            && self.writers.is_changed_by_admission(&self.path)
             && self.writers.of(&self.path, live) == Writer::Person
     }
 
@@ -396,7 +415,7 @@ impl Merge<'_> {
         } else if value.as_ref() == sides.git {
             now.git
         } else {
-            self.key.value(now.path, value.as_ref())
+            self.inputs.key.value(now.path, value.as_ref())
         };
         let live = if self.found.conflicts.len() > conflicts_before { UNKNOWN } else { now.live };
         self.found.fields.push(Field { live, git, is_equal: false, ..now });
@@ -451,7 +470,7 @@ impl Merge<'_> {
     fn merge_child(&mut self, name: &str, whole: Sides<'_>, parent_before: Field, parent_now: Field) -> Option<Value> {
         let [git, wanted] = [whole.git, whole.wanted].map(|side| side.filter(|value| !value.is_null()));
         let sides = Sides { git, wanted, ..whole };
-        let now = self.hashes(self.key.text(parent_now.path, name), sides);
+        let now = self.hashes(self.inputs.key.text(parent_now.path, name), sides);
         let before = self.state_of(now, parent_before, parent_now);
         let value = self.merge_field(sides, before, now).or_else(|| whole.git.filter(|own| own.is_null()).cloned());
 
@@ -460,7 +479,7 @@ impl Merge<'_> {
             // The folder engine never removes a null, and in a patch it means a removal.
             match (whole.git, whole.wanted) {
                 (Some(Value::Null), None) => self.found.nulls.push(display(&self.path)),
-                (_, Some(Value::Null)) if self.is_overlay => self.found.nulls.push(display(&self.path)),
+                (_, Some(Value::Null)) if self.inputs.folder.is_overlay() => self.found.nulls.push(display(&self.path)),
                 _ => {
                     self.found.is_changed |= whole.wanted != whole.git;
                     return whole.wanted.cloned();
@@ -491,7 +510,7 @@ impl Merge<'_> {
         let [.., PathStep::Key(containers), PathStep::Item { .. }, PathStep::Key(key)] = &self.path[..] else {
             return false;
         };
-        self.is_overlay
+        self.inputs.folder.is_overlay()
             && env::is_env(&[containers, key])
             && !git.names.is_empty()
             && mean_the_same_in_both_orders([git, wanted], |name| git.get(name).cloned())
@@ -513,8 +532,8 @@ impl Merge<'_> {
 
     /// The agreed state of the order of a list.
     fn order_field(&self, list: Field, git: &[&String], live: &[String]) -> Field {
-        let path = self.key.text(list.path, "");
-        let [git, live] = [json!(git), json!(live)].map(|names| self.key.text(path, &names.to_string()));
+        let path = self.inputs.key.text(list.path, "");
+        let [git, live] = [json!(git), json!(live)].map(|names| self.inputs.key.text(path, &names.to_string()));
         Field { path, live, git, shape: 0, is_equal: false }
     }
 

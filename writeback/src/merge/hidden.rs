@@ -8,9 +8,11 @@
 //! - A **hidden text** has a variable or is encrypted.
 //! - A **place** is the hash of the keys on the way to a value, with the names of list items. Items without a name
 //!   share one place.
-//! - A value is **unseen** if the applier, such as Flux, has set it although the document does not have it.
+//! - A value is **unseen** if Flux, Argo CD or Helm has set it although the document does not have it. [`words`] hides
+//!   what any other applier has set.
 
 pub(super) mod values;
+pub(super) mod words;
 
 use std::{
     cell::LazyCell,
@@ -28,6 +30,7 @@ use super::{
     unseen::{OfApplier, Unseen, texts},
 };
 use values::HiddenValues;
+use words::AppliedWords;
 
 /// The label or annotation with which Flux replaces no variables in an object, if its value is `disabled`.
 pub(super) const SUBSTITUTE_KEY: &str = "kustomize.toolkit.fluxcd.io/substitute";
@@ -58,6 +61,8 @@ pub(super) struct Hidden {
     /// The places of what is [`Unseen`].
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     unseen: BTreeMap<u64, UnseenPlace>,
+    #[serde(skip_serializing_if = "AppliedWords::is_empty")]
+    pub(super) words: AppliedWords,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -244,7 +249,7 @@ impl Hidden {
         self.places.retain(|_, (hidden_count, _)| *hidden_count > 0);
     }
 
-    /// Learns from what a merge has found out about the applier. `is_applied` says whether the applier has written
+    /// Learns from what a merge has found out about the applier. `is_applied` says whether a tool has written
     /// this version.
     pub(super) fn observe_applier(
         &mut self,
@@ -257,6 +262,8 @@ impl Hidden {
         let stated: BTreeSet<u64> = variable_texts(Some(document)).iter().map(|text| key.text(0, text)).collect();
         self.literals.extend(found.literals.iter().map(|text| key.text(0, text)));
         self.literals.retain(|text| stated.contains(text) && !found.is_substituted);
+
+        self.words.observe(key, [document, live], &found.other_fields);
 
         let mut differing = BTreeSet::new();
         for Unseen { path, texts, is_certain } in &found.unseen {
@@ -310,7 +317,7 @@ impl Hidden {
 
     /// Whether it has places or values.
     pub(super) fn hides(&self) -> bool {
-        !(self.places.is_empty() && self.values.is_empty() && self.unseen.is_empty())
+        !(self.places.is_empty() && self.values.is_empty() && self.unseen.is_empty() && self.words.is_empty())
     }
 
     /// Length and hash of each remembered value.

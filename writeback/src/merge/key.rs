@@ -8,6 +8,9 @@ pub(super) const ABSENT: u64 = 0;
 /// Differs from the hash of every value, so that the field counts as changed.
 pub(super) const UNKNOWN: u64 = 1;
 
+/// As the live side of a field: it was removed, and nothing shows that a person did it.
+pub(super) const REMOVED: u64 = u64::MAX;
+
 /// A key for HMAC-SHA256, of which 64 bits are kept.
 #[derive(Clone, Debug)]
 pub(crate) struct Key(hmac::Key);

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Instant};
 
 use nsclass_manifests::folder::Folder;
-use nsclass_shared::api::{Conflicts, GitTargetSpec};
+use nsclass_shared::api::{Add, Conflicts, GitTargetSpec};
 
 use super::{ignore::Pattern, key::Key, managers::Managers, present::Present};
 use crate::change::{Basis, Prune, Streamed, batch::Author};
@@ -22,6 +22,8 @@ pub(crate) struct Owner {
 pub struct Options {
     /// Without an owner, the agreed state is only kept in memory.
     pub(crate) owner: Option<Owner>,
+    /// Which objects get a new document.
+    pub add: Add,
     pub(crate) conflicts: Conflicts,
     pub(super) managers: Managers,
     pub(super) fields: Vec<Pattern>,
@@ -34,6 +36,7 @@ impl Options {
     pub(crate) fn of(spec: &GitTargetSpec, owner: Owner) -> Self {
         Self {
             owner: Some(owner),
+            add: spec.add,
             conflicts: spec.conflicts,
             managers: Managers { people: spec.person_managers.clone(), ignored: spec.ignore_managers.clone() },
             fields: spec.ignore_fields.iter().filter_map(|path| Pattern::parse(path)).collect(),

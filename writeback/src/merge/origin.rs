@@ -8,7 +8,7 @@ use nsclass_manifests::{
 use nsclass_shared::{
     api::Host,
     identity::{GroupKind, ObjectIdentity},
-    names::{MANAGED_BY_LABEL, MANAGED_LABEL, OBJECT_ANNOTATION, PRUNE_ANNOTATION},
+    names::{ADD_ANNOTATION, MANAGED_BY_LABEL, MANAGED_LABEL, OBJECT_ANNOTATION, PRUNE_ANNOTATION},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -33,6 +33,8 @@ pub(crate) struct Origin {
     pub(super) is_tracked: bool,
     /// Whether it has the mark of a Kustomization of Flux.
     is_marked_by_flux: bool,
+    /// Whether it asks for a document.
+    pub(super) asks_to_add: bool,
     /// Whether it asks that its document be removed when it is deleted.
     pub(super) asks_to_prune: bool,
     pub(super) managers: Vec<Manager>,
@@ -74,6 +76,8 @@ impl Origin {
             || metadata["labels"][MANAGED_BY_LABEL] == "Helm"
             || HELM.has_made(metadata)
             || object["type"] == "helm.sh/release.v1";
+        let asks =
+            |key: &str| metadata["annotations"][key].as_str().is_some_and(|text| text.eq_ignore_ascii_case("true"));
         let managers = items("managedFields").filter(|entry| entry["subresource"] != "status");
         Self {
             uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
@@ -83,7 +87,8 @@ impl Origin {
             is_derived,
             is_tracked: TOOLS.iter().any(|tool| tool.is_gitops && tool.has_made(metadata)),
             is_marked_by_flux: FLUX.has_marked(metadata),
-            asks_to_prune: metadata["annotations"][PRUNE_ANNOTATION] == "true",
+            asks_to_add: asks(ADD_ANNOTATION),
+            asks_to_prune: asks(PRUNE_ANNOTATION),
             managers: managers.filter_map(|entry| Manager::deserialize(entry).ok()).collect(),
         }
     }
@@ -104,12 +109,6 @@ impl Origin {
     /// Whether a Kustomization of Flux applies the object. It can replace variables.
     pub(super) fn is_from_flux(&self) -> bool {
         self.is_marked_by_flux || self.managers.iter().any(|manager| FLUX.managers.contains(&&*manager.name))
-    }
-
-    /// Whether nothing shows who writes it. Kubernetes records no updates of an object without `managedFields`. A person
-    /// has usually made such an object, but not the account `default`, which classes and platforms change too.
-    pub(super) fn is_anonymous(&self) -> bool {
-        self.is_default_account && self.managers.is_empty()
     }
 
     /// Whether somebody has used its subresource `scale`.

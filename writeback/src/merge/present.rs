@@ -10,7 +10,10 @@ use nsclass_manifests::identity::LiveId;
 use nsclass_shared::class::exception::Exceptions;
 use serde_json::Value;
 
-use super::{managers::Managers, origin::Origin, writers::Writers};
+use super::{
+    managers::{Managers, Role},
+    origin::Origin,
+};
 use crate::change::{Resync, Streamed, Unfit, What, batch::Step};
 
 /// A queued version of an object.
@@ -19,6 +22,38 @@ struct Arrived {
     object: Arc<Value>,
     /// When it came from a watch.
     seen: Option<Instant>,
+}
+
+/// One version of a live object, from an event or a list.
+#[derive(Clone, Copy)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
+pub(super) struct LiveVersion<'a> {
+    pub(super) id: &'a LiveId,
+    pub(super) object: &'a Value,
+    /// The latest version, if this one is not.
+    pub(super) later: Option<&'a Value>,
+    pub(super) is_listed: bool,
+    /// Whether its texts must be escaped, because its document is substituted.
+    pub(super) escapes: bool,
+    /// Whether nothing replaces a `${NAME}` in its document.
+    pub(super) is_literal: bool,
+    /// Whether an applier has reset the object within the commit window. Then `later` is the last version before that.
+    pub(super) is_healed: bool,
+    /// Whether all changes but that of `spec.replicas` stay open.
+    pub(super) only_replicas: bool,
+}
+
+impl<'a> LiveVersion<'a> {
+    /// The latest version, from a watch.
+    pub(super) fn of(id: &'a LiveId, object: &'a Value) -> Self {
+        let [is_listed, escapes, is_literal, is_healed, only_replicas] = [false; 5];
+        Self { id, object, later: None, is_listed, escapes, is_literal, is_healed, only_replicas }
+    }
+
+    /// Whether its kind is a custom one, whose defaults the folder engine does not know.
+    pub(super) fn is_custom(&self) -> bool {
+        self.id.group.contains('.') && !["networking.k8s.io", "rbac.authorization.k8s.io"].contains(&&*self.id.group)
+    }
 }
 
 /// What has happened to an object after one of its versions.
@@ -108,7 +143,7 @@ impl Present {
         Afterwards { later, is_healed: before_reset.is_some() }
     }
 
-    /// The version that the next write of an applier after `version` has replaced. `None` if there is no such write,
+    /// The version that the next write of a tool after `version` has replaced. `None` if there is no such write,
     /// or if it came later than the commit window.
     fn last_before_reset(&self, id: &LiveId, version: &Arc<Value>, managers: &Managers) -> Option<&Arc<Value>> {
         let arrivals = self.versions.get(id)?;
@@ -118,9 +153,8 @@ impl Present {
             return None;
         }
 
-        // The time of the applier's last write only grows.
-        let applied_at =
-            |object: &Value| Writers::new(object, &Origin::attached(object), managers, 0, false).applied_at;
+        // The time of the last write only grows. Who runs `kubectl apply` or `rollout undo` means to undo the edit.
+        let applied_at = |object: &Value| managers.last_write(&Origin::attached(object), Role::is_tool);
         let last_apply = applied_at(version);
         let reset_index = from_version.partition_point(|queued| applied_at(&queued.object) <= last_apply);
         let reset = from_version.get(reset_index)?;

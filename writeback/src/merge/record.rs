@@ -25,13 +25,17 @@ pub(crate) struct Record {
     pub(super) uid: u64,
     /// The hash of the last document that had no change waiting for an applier.
     pub(super) document: u64,
-    /// When an applier last wrote the object, in seconds.
+    /// When a tool last wrote the object, in seconds.
     pub(super) applied: i64,
-    /// When a person last wrote it, in seconds, or 0.
+    /// When somebody last wrote it by hand, in seconds, or 0.
     pub(super) edited: i64,
-    /// The hash of the last write of each field manager. Empty if they are not known.
+    /// The hash of the last write of each field manager, as of the last version without an open change. Empty if they
+    /// are not known.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) writes: Vec<u64>,
+    /// The same for the last version that was seen. Empty if this record is that of an earlier version.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) seen_writes: Vec<u64>,
     /// Whether the document stays if the object is deleted, because that may not be what a person wanted.
     pub(super) is_held: bool,
     /// Whether no rule selects the object any longer.
@@ -39,6 +43,9 @@ pub(crate) struct Record {
     /// Whether Flux or Argo CD has applied the object.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_from_gitops: bool,
+    /// Whether the last version that was seen asked for a document.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) asks_to_add: bool,
     /// Whether the last version that was seen asked that the document be removed with the object.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) asks_to_prune: bool,
@@ -57,11 +64,8 @@ pub(crate) struct Record {
     /// The hashes of values that the document had before, oldest first. A late applier can still set them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) earlier: Vec<u64>,
-    /// The hashes of the values that the document of a workload has or had, oldest first. A rollback may restore them.
-    /// Unlike `earlier`, it has no value that was only live.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) stated: Vec<u64>,
-    /// The paths to which a rollback has given a value that can be secret. A later edit of such a field can keep it.
+    /// Only version 0.14 has stored these: the paths to which a rollback gave a value that can be secret. The next
+    /// merge hides their words instead.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) unproven: Vec<u64>,
     /// What the object has hidden. This is stored in a record of its own, in which all other fields are empty, because it
@@ -110,9 +114,9 @@ impl Record {
         self.includer.is_some_and(|includer| !includers.contains(&includer))
     }
 
-    /// The second of the last write that this state has seen.
-    pub(super) fn last_write(&self) -> i64 {
-        self.applied.max(self.edited)
+    /// This record, when it stays although a later version was seen.
+    pub(super) fn kept(&self) -> Self {
+        Self { seen_writes: Vec::new(), ..self.clone() }
     }
 
     /// Adds to the earlier values.

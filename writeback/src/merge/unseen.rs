@@ -10,8 +10,10 @@ use super::shape::PathStep;
 /// What the comparison of one version with its document has shown of the applier.
 #[derive(Default)]
 pub(super) struct OfApplier {
-    /// What it has set and the document does not explain.
+    /// What Flux, Argo CD, Helm or admission has set, and the document does not explain.
     pub(super) unseen: Vec<Unseen>,
+    /// The fields to which any other applier has just given a value that the document lacks.
+    pub(super) other_fields: Vec<Vec<PathStep>>,
     /// The texts with a `${NAME}` that it has left as they are.
     pub(super) literals: Vec<String>,
     /// Whether it has replaced a variable.

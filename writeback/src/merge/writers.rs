@@ -1,7 +1,7 @@
 //! Tells from `managedFields` who changed a field (folders.md F37).
 //!
-//! Only the changes of a **person** are written to Git. An **applier** is a tool that applies manifests, such as Flux,
-//! or any manager that is not known. [`super::managers`] has the names.
+//! Only the changes of a **person** are written to Git: those of a command that names its change. Nearly every other
+//! manager is an **applier**. [`super::managers`] has the names.
 //!
 //! Each manager lists the fields that it owns in the format `FieldsV1`:
 //!
@@ -13,17 +13,19 @@
 //!       f:image: {}
 //! ```
 //!
-//! A removed field has no owner. An applier has removed it if the time of the applier's last write has advanced with
-//! the same event.
+//! A removed field has no owner, so it belongs to the manager whose entry has advanced in the same write. A write that
+//! only removes fields advances no entry.
 
 use jiff::Timestamp;
 use nsclass_shared::names::FIELD_MANAGER;
 use serde_json::{Map, Value};
 
 use super::{
-    key::Key,
-    managers::{Managers, Role},
+    managers::Role,
+    options::Inputs,
     origin::{Manager, Origin},
+    present::LiveVersion,
+    record::Record,
     shape::{PathStep, Shape, is_collection, is_replicas},
 };
 
@@ -38,6 +40,8 @@ pub(super) enum Writer {
     Nobody,
     /// A person or an applier, while the object was not watched.
     Unclear,
+    /// Anybody: no entry shows that the removal of a field belongs to a person's write.
+    Unrecorded,
 }
 
 /// What a manager owns of a field. The deeper its entry reaches, the better it shows who set the value, so later
@@ -53,79 +57,106 @@ enum Share {
     Children,
 }
 
+/// A field manager of the object.
+#[derive(Clone, Copy)]
+struct Entry<'a> {
+    manager: &'a Manager,
+    role: Role,
+    /// See [`Manager::last_write`].
+    last_write: u64,
+    /// Whether that write came after the agreed state. A scaling has no time, so it is never known to be new.
+    is_new: bool,
+}
+
 /// The managers of one object.
+#[derive(Clone)]
 pub(super) struct Writers<'a> {
-    object: &'a Value,
-    managers: Vec<(Writer, &'a Manager)>,
-    /// See [`Origin::is_anonymous`].
-    is_anonymous: bool,
-    /// When an applier last wrote the object, in Unix seconds, or 0.
+    pub(super) object: &'a Value,
+    entries: Vec<Entry<'a>>,
+    /// When a [tool](Role::is_tool) last wrote the object, in Unix seconds, or 0.
     pub(super) applied_at: i64,
-    /// Who has removed the fields that are gone since the previous version of the object.
+    /// When somebody last wrote it [by hand](Role::is_by_hand).
+    pub(super) edited_at: i64,
+    /// Who has written the object since the agreed state.
+    last_writer: Writer,
+    /// Who has removed the fields that are gone since then.
     pub(super) remover: Writer,
     /// Whether an autoscaler scales the object, if that is known.
     is_autoscaled: Option<bool>,
-    /// Whether `managedFields` shows every field that a person has set. It does not if it is empty, or if a person
-    /// has used another API version, whose paths can differ.
+    /// Whether `managedFields` shows every field that was set by hand. It does not if it is empty, or if somebody has
+    /// used another API version, whose paths can differ.
     pub(super) is_complete: bool,
 }
 
 impl<'a> Writers<'a> {
-    /// `previously_applied_at` is [`Self::applied_at`] of the previous version.
-    /// `is_listed` means that the object comes from a list, so versions in between can have been missed.
+    /// `object` is the content of the `version`, and `before` the agreed state.
     pub(super) fn new(
+        inputs: &Inputs<'_>,
+        version: LiveVersion<'_>,
         object: &'a Value,
         origin: &'a Origin,
-        listed: &Managers,
-        previously_applied_at: i64,
-        is_listed: bool,
+        before: &Record,
     ) -> Self {
-        let writer = |manager| match listed.role(manager, origin) {
-            Role::Person => Writer::Person,
-            Role::Applier | Role::Unknown => Writer::Applier,
-            Role::Controller => Writer::Controller,
+        let listed = &inputs.options.managers;
+        let is_autoscaled = inputs.present.is_autoscaled(version.id, version.object);
+        let entry = |manager: &'a Manager| {
+            let is_autoscaler = is_autoscaled == Some(true) && manager.subresource == "scale";
+            let role = if is_autoscaler { Role::Controller } else { listed.role(manager, origin) };
+            let last_write = manager.last_write(inputs.key);
+            Entry { manager, role, last_write, is_new: manager.time.is_some() && !before.writes.contains(&last_write) }
         };
-        let managers: Vec<_> = origin.managers.iter().map(|manager| (writer(manager), manager)).collect();
-        let is_anonymous = origin.is_anonymous();
+        let entries: Vec<_> = origin.managers.iter().map(entry).collect();
 
-        let appliers = managers.iter().filter(|(writer, _)| *writer == Writer::Applier);
-        let applied_at = appliers.filter_map(|(_, manager)| Some(manager.time?.as_second())).max().unwrap_or_default();
-        let remover = match (applied_at > previously_applied_at, is_listed) {
-            (false, _) if is_anonymous => Writer::Nobody,
-            (false, _) => Writer::Person,
-            (true, false) => Writer::Applier,
-            (true, true) => Writer::Unclear,
+        let applied_at = listed.last_write(origin, Role::is_tool);
+        // `is_new` can also be true of an earlier write whose change has stayed open.
+        let has_just_written = |role| {
+            let is_unseen = |entry: &Entry<'_>| !before.seen_writes.contains(&entry.last_write);
+            entries.iter().any(|entry| entry.role == role && entry.is_new && is_unseen(entry))
         };
-        Self { object, managers, is_anonymous, applied_at, remover, is_autoscaled: Some(false), is_complete: false }
+        let last_writer = if entries.is_empty() {
+            Writer::Nobody
+        } else if applied_at > before.applied || has_just_written(Role::Command) {
+            if version.is_listed { Writer::Unclear } else { Writer::Applier }
+        } else if entries.iter().any(|entry| entry.role == Role::Person && entry.is_new) {
+            Writer::Person
+        } else {
+            Writer::Unrecorded
+        };
+
+        // If several writes lie between the two versions, any of them can have removed a field.
+        let is_one_write = !version.is_listed && !before.seen_writes.is_empty();
+        let is_unproven = last_writer == Writer::Person && !(is_one_write && has_just_written(Role::Person));
+        let remover = if is_unproven { Writer::Unrecorded } else { last_writer };
+
+        let is_of_other_version = |Entry { manager, role, .. }: &Entry<'_>| {
+            role.is_by_hand() && !manager.version.is_empty() && version.object["apiVersion"] != manager.version
+        };
+        let is_complete = !entries.is_empty() && !entries.iter().any(is_of_other_version);
+        let edited_at = listed.last_write(origin, Role::is_by_hand);
+        Self { object, entries, applied_at, edited_at, last_writer, remover, is_autoscaled, is_complete }
     }
 
-    /// Adds the `apiVersion` of the object, and whether an autoscaler scales it. If one does, every manager of the
-    /// subresource `scale` counts as a controller.
-    pub(super) fn with_version_and_autoscaler(mut self, version: &Value, is_autoscaled: Option<bool>) -> Self {
-        let is_person_of_other_version = |(writer, manager): &(Writer, &Manager)| {
-            *writer == Writer::Person && !manager.version.is_empty() && *version != manager.version
-        };
-        self.is_complete = !self.managers.is_empty() && !self.managers.iter().any(is_person_of_other_version);
-        for (writer, manager) in &mut self.managers {
-            if is_autoscaled == Some(true) && manager.subresource == "scale" {
-                *writer = Writer::Controller;
-            }
+    /// The same for a new document. Who asks for that also asks for what `kubectl create` or `apply` has set.
+    pub(super) fn with_commands_as_people(&self) -> Self {
+        let mut writers = self.clone();
+        for entry in writers.entries.iter_mut().filter(|entry| entry.role == Role::Command) {
+            entry.role = Role::Person;
         }
-        Self { is_autoscaled, ..self }
+        writers
     }
 
     /// Who gave the field its live value, or removed it.
     pub(super) fn of(&self, path: &[PathStep], value: Option<&Value>) -> Writer {
         // Kubernetes records a null in place of a structure as a removal.
-        let is_removal = |value: &&Value| value.is_null() && self.share(Writer::Person, path) < Share::Field;
+        let is_removal = |value: &&Value| value.is_null() && self.share(is_person, path) < Share::Field;
         let Some(value) = value.filter(|value| !is_removal(value)) else { return self.remover };
-        if self.is_anonymous || self.is_injected(path) {
+        if self.entries.is_empty() || self.is_injected(path) {
             return Writer::Nobody;
         }
 
-        let person = self.share(Writer::Person, path);
-        let applier = self.share(Writer::Applier, path);
-        let controller = self.share(Writer::Controller, path);
+        let person = self.share(is_person, path);
+        let applier = self.share(is_applier, path);
+        let controller = self.share(|role| role == Role::Controller, path);
 
         let is_set_by_autoscaler = is_replicas(path) && self.is_autoscaled == Some(true);
         if controller > person.max(applier) || is_set_by_autoscaler {
@@ -144,25 +175,27 @@ impl<'a> Writers<'a> {
 
     /// Decides by their shares of a field whether a person or an applier has given it this value.
     fn person_or_applier(&self, person: Share, applier: Share, value: &Value) -> Writer {
-        if person > applier {
-            return Writer::Person;
-        }
         // The applier owns this very value, even if a person shares it.
-        if applier == Share::Field {
+        if applier == Share::Field && person <= applier {
             return Writer::Applier;
         }
 
-        // Equal shares prove nothing. Nor do the elements of a list, because somebody else can have removed one. Then
-        // the time of the applier's last write decides, as for a removed field.
-        let owns_elements = applier == Share::Children && value.is_array();
-        if applier == person || owns_elements { self.remover } else { Writer::Applier }
+        // Equal shares prove nothing. Nor do the elements of a list, because somebody else can have removed one.
+        let owns_elements = person.max(applier) == Share::Children && value.is_array();
+        if applier == person || owns_elements {
+            self.last_writer
+        } else if person > applier {
+            Writer::Person
+        } else {
+            Writer::Applier
+        }
     }
 
     /// Whether this is an element of a list whose key no manager owns. Admission has added it, whoever has edited it
     /// since.
     pub(super) fn is_injected(&self, path: &[PathStep]) -> bool {
         let Some((PathStep::Item { live_index: Some(index), .. }, above)) = path.split_last() else { return false };
-        let lists = self.managers.iter().filter_map(|(_, manager)| descend(&manager.fields, self.object, above));
+        let lists = self.entries.iter().filter_map(|entry| descend(&entry.manager.fields, self.object, above));
         let mut is_keyed = false;
         for (fields, list) in lists {
             for (keys, owned) in elements(fields) {
@@ -179,52 +212,47 @@ impl<'a> Writers<'a> {
     }
 
     /// The hashes of the last write of each manager.
-    pub(super) fn writes(&self, key: &Key) -> Vec<u64> {
-        self.managers.iter().map(|(_, manager)| manager.last_write(key)).collect()
+    pub(super) fn writes(&self) -> Vec<u64> {
+        self.entries.iter().map(|entry| entry.last_write).collect()
     }
 
     /// Whether people own this field as one value, such as a list without keys, and only other managers have written
-    /// since the `earlier` [writes](Self::writes). Then admission has changed it during one of those writes. Kubernetes
-    /// records the owners before admission runs, so the field has kept its owner.
-    pub(super) fn is_changed_by_admission(&self, path: &[PathStep], key: &Key, earlier: &[u64]) -> bool {
-        // A scaling has no time, so it can always be new.
-        let may_be_new = |manager: &Manager| manager.time.is_none() || !earlier.contains(&manager.last_write(key));
-        let is_new = |manager: &Manager| manager.time.is_some() && may_be_new(manager);
-        let owns = |manager: &&Manager| share(&manager.fields, self.object, path).is_some();
-
-        matches!(self.share(Writer::Person, path), Share::Ancestor | Share::Field)
-            && !self.people().filter(owns).any(may_be_new)
-            && self.managers.iter().any(|(_, manager)| is_new(manager))
+    /// since the agreed state. Then admission has changed it during one of those writes. Kubernetes records the owners
+    /// before admission runs, so the field has kept its owner.
+    pub(super) fn is_changed_by_admission(&self, path: &[PathStep]) -> bool {
+        matches!(self.share(is_person, path), Share::Ancestor | Share::Field)
+            && !self.owners(path).any(|entry| entry.role == Role::Person && entry.may_be_new())
+            && self.entries.iter().any(|entry| entry.is_new)
     }
 
-    /// Whether one of the people who have set the field has this kind of entry.
-    pub(super) fn is_set_with(&self, path: &[PathStep], is_of_kind: impl Fn(&Manager) -> bool) -> bool {
-        let highest = Some(self.share(Writer::Person, path));
-        self.people().any(|manager| is_of_kind(manager) && share(&manager.fields, self.object, path) == highest)
+    /// The commands and unknown managers that have just set this field, or removed it.
+    pub(super) fn unlisted(&self, path: &[PathStep], is_removed: bool) -> impl Iterator<Item = (String, Role)> {
+        let unlisted = self.entries.iter().filter(|entry| matches!(entry.role, Role::Command | Role::Unknown));
+        let has_written = move |entry: &&Entry<'_>| {
+            if is_removed { entry.is_new } else { entry.may_be_new() && self.share_of(entry, path).is_some() }
+        };
+        unlisted.filter(has_written).map(|entry| (entry.manager.name.clone(), entry.role))
     }
 
     /// Whether a person has set the field or a part of it.
     pub(super) fn has_edited(&self, path: &[PathStep]) -> bool {
-        self.share(Writer::Person, path) >= Share::Field
+        self.share(is_person, path) >= Share::Field
     }
 
-    /// When a person last wrote the object, in seconds. 0 if that is not known.
-    pub(super) fn edited_at(&self) -> i64 {
-        self.people().filter_map(|manager| Some(manager.time?.as_second())).max().unwrap_or_default()
-    }
-
-    /// Whether no applier owns the field, and a person who owns it has written the object after this Unix second.
-    pub(super) fn is_only_of_person_since(&self, path: &[PathStep], second: i64) -> bool {
-        let mut owners =
-            self.people().filter(|manager| share(&manager.fields, self.object, path) >= Some(Share::Ancestor));
+    /// Whether no tool owns the field, and its owner has written the object by hand since this state.
+    pub(super) fn is_only_by_hand_since(&self, path: &[PathStep], state: &Record) -> bool {
+        let second = state.applied.max(state.edited);
         // Kubernetes records no time for `kubectl scale`. A later apply would have taken the field from that manager,
         // so the scaling is at least as recent as the last apply.
-        let has_written = |manager: &Manager| manager.time.map_or(self.applied_at, Timestamp::as_second) > second;
-        !self.has_applied(path) && owners.any(has_written)
+        let has_written = |entry: &Entry<'_>| {
+            entry.role.is_by_hand() && entry.manager.time.map_or(self.applied_at, Timestamp::as_second) > second
+        };
+        self.share(Role::is_tool, path) < Share::Field && self.owners(path).any(has_written)
     }
 
-    fn people(&self) -> impl Iterator<Item = &Manager> {
-        self.managers.iter().filter(|(writer, _)| *writer == Writer::Person).map(|(_, manager)| *manager)
+    /// Whether a manager with such a role has a share of the field, and no applier has a higher one.
+    pub(super) fn is_applied_by(&self, has_role: fn(Role) -> bool, path: &[PathStep]) -> bool {
+        self.share(has_role, path) >= self.share(is_applier, path).max(Share::Ancestor)
     }
 
     /// A list that is merged as one field, without what admission has added.
@@ -277,61 +305,65 @@ impl<'a> Writers<'a> {
 
     /// Whether only our controller has set this field of a Namespace, or of the `ServiceAccount` `default`.
     fn is_of_class(&self, path: &[PathStep]) -> bool {
-        let is_set_by_class = self.managers.iter().any(|(writer, manager)| {
-            *writer == Writer::Controller
-                && manager.name == FIELD_MANAGER
-                && share(&manager.fields, self.object, path) >= Some(Share::Field)
+        let is_set_by_class = self.entries.iter().any(|entry| {
+            entry.role == Role::Controller
+                && entry.manager.name == FIELD_MANAGER
+                && self.share_of(entry, path) >= Some(Share::Field)
         });
         is_set_by_class && !self.has_edited(path) && !self.has_applied(path)
     }
 
     /// Whether an applier set the field or a part of it.
     pub(super) fn has_applied(&self, path: &[PathStep]) -> bool {
-        self.share(Writer::Applier, path) >= Share::Field
+        self.share(is_applier, path) >= Share::Field
     }
 
     /// Whether a server-side apply had this very field. The other writes also own the defaults that they got.
     pub(super) fn has_sent(&self, path: &[PathStep]) -> bool {
-        let mut applies = self.managers.iter().filter(|(_, manager)| manager.operation == "Apply");
-        applies.any(|(_, manager)| share(&manager.fields, self.object, path) >= Some(Share::Field))
+        let mut applies = self.entries.iter().filter(|entry| entry.manager.operation == "Apply");
+        applies.any(|entry| self.share_of(entry, path) >= Some(Share::Field))
     }
 
-    /// Whether a person has written the object, or can have made it without being recorded.
-    pub(super) fn shows_person(&self) -> bool {
-        self.people().next().is_some() || (self.managers.is_empty() && !self.is_anonymous)
-    }
-
-    /// Whether the object comes from an applier, which has done more than to annotate or scale it.
-    pub(super) fn is_from_applier(&self) -> bool {
+    /// Whether somebody has written the object by hand, and no tool has done more than to annotate or scale it.
+    pub(super) fn is_made_by_hand(&self) -> bool {
         let has_content = |manager: &Manager| {
             manager.fields.as_object().is_some_and(|fields| fields.keys().any(|key| key != "f:metadata"))
         };
-        self.managers.iter().any(|(writer, manager)| {
-            *writer == Writer::Applier
-                && manager.subresource.is_empty()
-                && (manager.operation == "Apply" || self.managers.len() == 1 || has_content(manager))
-        })
+        let is_from_tool = |Entry { manager, role, .. }: &Entry<'_>| {
+            role.is_tool() && manager.subresource.is_empty() && (manager.operation == "Apply" || has_content(manager))
+        };
+        // Kubernetes records nobody for an object that was created without any field.
+        let shows_hand = self.entries.is_empty() || self.entries.iter().any(|entry| entry.role.is_by_hand());
+        shows_hand && !self.entries.iter().any(is_from_tool)
     }
 
-    /// The highest share of a field among the managers that count as this writer.
-    fn share(&self, writer: Writer, path: &[PathStep]) -> Share {
-        let managers = self.managers.iter().filter(|(role, _)| *role == writer);
-        managers.filter_map(|(_, manager)| share(&manager.fields, self.object, path)).max().unwrap_or(Share::Nothing)
+    fn owners(&self, path: &[PathStep]) -> impl Iterator<Item = &Entry<'a>> {
+        self.entries.iter().filter(move |entry| self.share_of(entry, path).is_some())
+    }
+
+    /// The highest share of a field among the managers with such a role.
+    fn share(&self, has_role: fn(Role) -> bool, path: &[PathStep]) -> Share {
+        let entries = self.entries.iter().filter(|entry| has_role(entry.role));
+        entries.filter_map(|entry| self.share_of(entry, path)).max().unwrap_or(Share::Nothing)
+    }
+
+    fn share_of(&self, entry: &Entry<'_>, path: &[PathStep]) -> Option<Share> {
+        share(&entry.manager.fields, self.object, path)
     }
 }
 
-/// Whether a manager's `FieldsV1` has any field of this content. The content lacks what is never written, such as
-/// finalizers.
-pub(super) fn owns_any(fields: &Value, content: &Value) -> bool {
-    let Some(fields) = fields.as_object() else { return false };
-    fields.iter().any(|(name, inner)| match name.strip_prefix("f:") {
-        Some(key) => content.get(key).is_some_and(|value| !value.is_object() || owns_structure(inner, value)),
-        None => false,
-    })
+impl Entry<'_> {
+    fn may_be_new(&self) -> bool {
+        self.is_new || self.manager.time.is_none()
+    }
 }
 
-fn owns_structure(fields: &Value, content: &Value) -> bool {
-    fields.as_object().is_some_and(Map::is_empty) || owns_any(fields, content)
+fn is_person(role: Role) -> bool {
+    role == Role::Person
+}
+
+fn is_applier(role: Role) -> bool {
+    role == Role::Command || role.is_tool()
 }
 
 /// What one manager's `FieldsV1` owns at a path, if anything. The object supplies the keys of list elements.

@@ -1,4 +1,4 @@
-//! What the controller process provides to write-back.
+//! What the writer's process provides to write-back.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::report::Leadership;
 /// Publishes a Kubernetes event: the object, the reason, whether it is a warning, and the message. It must not block.
 pub type PublishEvent = Arc<dyn Fn(ObjectReference, &str, bool, String) + Send + Sync>;
 
-/// What the controller process provides.
+/// What the writer's process provides.
 pub struct Process {
     /// The client for the API server. It allows writes only while this replica is the leader.
     pub client: Client,

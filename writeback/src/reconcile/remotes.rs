@@ -182,7 +182,7 @@ fn how_to_allow(namespace: &str, secret: &str, Config { operator_namespace, cert
     let role = shell_word(&format!("nsclass-writeback-{secret}"));
     let secret = shell_word(secret);
     format!(
-        "let it get this Secret; for the Deployment of write-back, run: kubectl create role {role} -n {namespace} --verb get --resource secrets \
+        "to let the writer get this Secret, run: kubectl create role {role} -n {namespace} --verb get --resource secrets \
          --resource-name {secret} && kubectl create rolebinding {role} -n {namespace} --role {role} --serviceaccount {operator_namespace}:{prefix}-writeback"
     )
 }

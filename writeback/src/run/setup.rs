@@ -20,10 +20,10 @@ use crate::{
     author::{Audit, Receiver, serve},
     branch::{Settings, Workers, seal::Sealer},
     git::Budget,
-    merge::store::Store,
     metrics::WritebackMetrics,
     reconcile::{parts::WriteBack, process::Process},
     report::latest::LatestReports,
+    store::Store,
 };
 
 /// The maximum size of the objects in one commit, in bytes.

@@ -39,6 +39,7 @@ pub(crate) fn target(namespace: &str, name: &str, branch: &str, path: &str) -> G
         branch: BranchName(branch.to_owned()),
         base_branch: None,
         path: path.to_owned(),
+        add: nsclass_shared::api::Add::default(),
         prune: nsclass_shared::api::Prune::default(),
         substituted: false,
         conflicts: nsclass_shared::api::Conflicts::default(),

@@ -133,7 +133,7 @@ impl Subject<'_> {
 
     pub(super) async fn writer_has_rights(&self, config: &Config, account: &[String; 2]) -> Result<Outcome> {
         let own = config.own_objects(&format!("nsclass-{}", config.instance));
-        let grants = [Grant::WritebackCluster, Grant::WritebackNamespace, Grant::WritebackLease];
+        let grants = [Grant::WritebackCluster, Grant::WritebackNamespace];
         self.ensure_granted("writer", account, grants.map(|grant| (grant.place(), grant.rules(&own)))).await?;
         Ok(Outcome::Passed("the writer has its own permissions".to_owned()))
     }
@@ -156,7 +156,7 @@ impl Subject<'_> {
         Ok(Outcome::Passed("the webhook has its own permissions".to_owned()))
     }
 
-    pub(super) async fn controller_has_rights(&self, config: &Config, has_writer: bool) -> Result<Outcome> {
+    pub(super) async fn controller_has_rights(&self, config: &Config) -> Result<Outcome> {
         let instance = &config.instance;
         let operator_namespace = &config.operator_namespace;
         let account = self
@@ -166,7 +166,7 @@ impl Subject<'_> {
         let own = config.own_objects(&format!("nsclass-{instance}"));
         let shown = account.join("/");
 
-        let granted = grants(config, has_writer).map(|grant| (grant.place(), grant.rules(&own)));
+        let granted = grants(config).map(|grant| (grant.place(), grant.rules(&own)));
         self.ensure_granted("controller", &account, granted).await?;
 
         let classes = classes_without_rights(&self.client, &account).await?;
@@ -183,7 +183,7 @@ impl Subject<'_> {
 }
 
 /// The grants that the controller needs with this configuration.
-fn grants(config: &Config, has_writer: bool) -> impl Iterator<Item = Grant> {
+fn grants(config: &Config) -> impl Iterator<Item = Grant> {
     Grant::ALL.into_iter().filter(move |grant| match grant {
         Grant::ControllerCluster | Grant::ControllerNamespace | Grant::ControllerEvents => true,
         Grant::ControllerCertificates | Grant::ControllerWebhooks => {
@@ -192,8 +192,7 @@ fn grants(config: &Config, has_writer: bool) -> impl Iterator<Item = Grant> {
         Grant::ControllerClaims => config.claims.enabled,
         Grant::ControllerUsage => config.usage.enabled,
         Grant::ControllerLicence => config.gate.mode != GateMode::None,
-        Grant::ControllerWriteback => config.writeback.enabled && !has_writer,
-        Grant::WritebackKey => has_writer,
+        Grant::WritebackKey => config.writeback.enabled,
         _ => false,
     })
 }

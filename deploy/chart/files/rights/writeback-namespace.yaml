@@ -3,3 +3,4 @@
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, create, delete] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-{{ .Values.instance }}'], verbs: [list, watch] }
+- { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-writeback-{{ .Values.instance }}'], verbs: [get, list, watch, patch] }

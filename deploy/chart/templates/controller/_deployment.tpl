@@ -3,7 +3,7 @@
 {{- $component := index . 1 -}}
 {{- $own := index . 2 -}}
 {{- with index . 0 -}}
-{{- $writes := eq $component (include "nsclass.writer" .) -}}
+{{- $writes := eq $component "writeback" -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -47,7 +47,7 @@ spec:
         command: [/nsclass-controller]
         args:
         - --config=/etc/nsclass/config/nsclass.yaml
-        {{- if eq (include "nsclass.writer" .) "writeback" }}
+        {{- if .Values.writeback.enabled }}
         - --role={{ $component }}
         {{- end }}
         {{- with .Values.controller.extraArgs }}{{ toYaml . | nindent 8 }}{{ end }}

@@ -13,7 +13,7 @@ spec:
   - subjects:
     - kind: ServiceAccount
       serviceAccount: { name: {{ include "nsclass.controllerName" . | quote }}, namespace: {{ .Release.Namespace | quote }} }
-    {{- if eq (include "nsclass.writer" .) "writeback" }}
+    {{- if .Values.writeback.enabled }}
     - kind: ServiceAccount
       serviceAccount: { name: {{ include "nsclass.writebackName" . | quote }}, namespace: {{ .Release.Namespace | quote }} }
     {{- end }}

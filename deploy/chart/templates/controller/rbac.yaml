@@ -21,9 +21,6 @@ rules:
 {{- if eq .Values.certificates.source "BuiltIn" }}
 {{ include "nsclass.rights" (list . "controller-webhooks") }}
 {{- end }}
-{{- if eq (include "nsclass.writer" .) "controller" }}
-{{ include "nsclass.rights" (list . "controller-writeback") }}
-{{- end }}
 {{- if (.Values.claims).enabled }}
 {{ include "nsclass.rights" (list . "controller-claims") }}
 {{- end }}
@@ -51,8 +48,6 @@ rules:
 {{- end }}
 {{- if .Values.writeback.enabled }}
 {{ include "nsclass.rights" (list . "writeback-key") }}
-# Also beside a writer, so that the old leader can give the Lease up during the switch.
-{{ include "nsclass.rights" (list . "writeback-lease") }}
 {{- end }}
 {{- if .Values.usage.enabled }}
 {{ include "nsclass.rights" (list . "controller-usage") }}

@@ -1,3 +1,3 @@
-{{- if eq (include "nsclass.writer" .) "writeback" -}}
+{{- if .Values.writeback.enabled -}}
 {{ include "nsclass.controllerDeployment" (list . "writeback" .Values.writeback.deployment) }}
 {{- end }}

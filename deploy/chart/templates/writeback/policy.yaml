@@ -1,4 +1,4 @@
-{{- if eq (include "nsclass.writer" .) "writeback" -}}
+{{- if .Values.writeback.enabled -}}
 {{- $name := printf "%s-writeback" (include "nsclass.clusterName" .) -}}
 # RBAC cannot tell agreed states from the revisions of classes, which the controller applies. It cannot limit `create` to a name either.
 apiVersion: admissionregistration.k8s.io/v1

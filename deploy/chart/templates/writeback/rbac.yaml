@@ -1,4 +1,4 @@
-{{- if eq (include "nsclass.writer" .) "writeback" -}}
+{{- if .Values.writeback.enabled -}}
 {{- $account := include "nsclass.writebackName" . -}}
 {{- $role := printf "%s-writeback" (include "nsclass.clusterName" .) -}}
 apiVersion: v1
@@ -31,7 +31,6 @@ metadata:
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 rules:
 {{ include "nsclass.rights" (list . "writeback-namespace") }}
-{{ include "nsclass.rights" (list . "writeback-lease") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

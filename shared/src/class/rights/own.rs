@@ -33,8 +33,6 @@ pub enum Grant {
     ControllerLicence,
     /// The controller's events about cluster-scoped objects.
     ControllerEvents,
-    /// The controller, if write-back is enabled (folders.md F50 to F60).
-    ControllerWriteback,
     /// The controller, if classes can contain roles and role bindings (class.md C49).
     ControllerGrants,
     /// The controller, if it chooses classes by `namespaceSelector` (class.md C66).
@@ -49,14 +47,12 @@ pub enum Grant {
     ReleaseUndo,
     /// The controller, if teams claim namespaces. A policy confines it (class.md C116).
     ControllerClaims,
-    /// A writer with its own Deployment, in the whole cluster (folders.md F68).
+    /// The writer, in the whole cluster (folders.md F68).
     WritebackCluster,
-    /// That writer, in the operator's namespace. A policy confines its writes.
+    /// The writer, in the operator's namespace. A policy confines its writes.
     WritebackNamespace,
-    /// The controller beside that writer.
+    /// The controller, if write-back is enabled.
     WritebackKey,
-    /// Whichever process writes back.
-    WritebackLease,
 }
 
 /// Where rules apply.
@@ -87,7 +83,7 @@ pub struct OwnObjects {
 
 impl Grant {
     /// All grants.
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 17] = [
         Self::ControllerCluster,
         Self::ControllerNamespace,
         Self::ControllerCertificates,
@@ -95,7 +91,6 @@ impl Grant {
         Self::ControllerUsage,
         Self::ControllerLicence,
         Self::ControllerEvents,
-        Self::ControllerWriteback,
         Self::ControllerGrants,
         Self::ControllerSelection,
         Self::Webhook,
@@ -106,7 +101,6 @@ impl Grant {
         Self::WritebackCluster,
         Self::WritebackNamespace,
         Self::WritebackKey,
-        Self::WritebackLease,
     ];
     /// The grants of the controller in the default installation.
     pub const CONTROLLER: [Self; 6] = [
@@ -128,7 +122,6 @@ impl Grant {
             Self::ControllerUsage => "controller-usage",
             Self::ControllerLicence => "controller-licence",
             Self::ControllerEvents => "controller-events",
-            Self::ControllerWriteback => "controller-writeback",
             Self::ControllerGrants => "controller-grants",
             Self::ControllerSelection => "controller-selection",
             Self::ControllerClaims => "controller-claims",
@@ -139,7 +132,6 @@ impl Grant {
             Self::WritebackCluster => "writeback-cluster",
             Self::WritebackNamespace => "writeback-namespace",
             Self::WritebackKey => "writeback-key",
-            Self::WritebackLease => "writeback-lease",
         }
     }
 
@@ -153,12 +145,10 @@ impl Grant {
             | Self::ReleaseNamespace
             | Self::ReleaseUndo
             | Self::WritebackNamespace
-            | Self::WritebackKey
-            | Self::WritebackLease => Place::Home,
+            | Self::WritebackKey => Place::Home,
             Self::ControllerEvents => Place::Default,
             Self::ControllerCluster
             | Self::ControllerWebhooks
-            | Self::ControllerWriteback
             | Self::ControllerGrants
             | Self::ControllerSelection
             | Self::ControllerClaims
@@ -241,8 +231,6 @@ impl Grant {
                 rule(GROUP, &["namespaceclaims/status"], &["patch"]),
                 events,
             ],
-            // Each GitProvider names a Secret in its own namespace.
-            Self::ControllerWriteback => [writeback_rules(), vec![rule("", &["secrets"], &["get"])]].concat(),
             Self::Webhook => vec![
                 // `get` is for new namespaces that are not in the snapshot yet.
                 rule("", &["namespaces"], &["get", "list", "watch"]),
@@ -271,34 +259,31 @@ impl Grant {
                 named("", "secrets", &["get"], &secrets[..1]),
             ],
             Self::ReleaseUndo => vec![mark],
-            Self::WritebackCluster => {
-                [writeback_rules(), vec![rule("", &["namespaces"], &["get", "list", "watch"])]].concat()
-            }
+            Self::WritebackCluster => vec![
+                rule(GROUP, &WRITEBACK_KINDS, &["list", "watch"]),
+                rule(
+                    GROUP,
+                    &WRITEBACK_KINDS.map(|kind| format!("{kind}/status")).each_ref().map(String::as_str),
+                    &["patch"],
+                ),
+                rule(REVIEW_GROUP, &["subjectaccessreviews"], &["create"]),
+                // The replicas of their targets are not written.
+                rule("autoscaling", &["horizontalpodautoscalers"], &["list"]),
+                events,
+                rule("", &["namespaces"], &["get", "list", "watch"]),
+            ],
             Self::WritebackNamespace => vec![
                 key,
                 rule("apps", &["controllerrevisions"], &["list", "create", "delete"]),
                 rule(LEASE_GROUP, &["leases"], &["create"]),
+                // To stop when the instance is released.
                 named(LEASE_GROUP, "leases", &["list", "watch"], &[&lease]),
+                named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&writer_lease]),
             ],
             // Whoever can create Secrets and read one can get the token of another account, so the writer must not.
             Self::WritebackKey => vec![rule("", &["secrets"], &["create"]), key],
-            Self::WritebackLease => {
-                vec![named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&writer_lease])]
-            }
         }
     }
-}
-
-/// What write-back does in the whole cluster, in either process.
-fn writeback_rules() -> Vec<PolicyRule> {
-    vec![
-        rule(GROUP, &WRITEBACK_KINDS, &["list", "watch"]),
-        rule(GROUP, &WRITEBACK_KINDS.map(|kind| format!("{kind}/status")).each_ref().map(String::as_str), &["patch"]),
-        rule(REVIEW_GROUP, &["subjectaccessreviews"], &["create"]),
-        // The replicas of their targets are not written.
-        rule("autoscaling", &["horizontalpodautoscalers"], &["list"]),
-        rule("events.k8s.io", &["events"], &["create", "patch"]),
-    ]
 }
 
 /// The kinds of write-back.
@@ -349,8 +334,7 @@ mod tests {
                 let groups = rule.api_groups.clone().unwrap_or_default();
                 let all = [&groups, &resources, &rule.verbs];
                 assert!(all.iter().all(|words| !words.contains(&star)), "{grant:?}: {rule:?}");
-                if resources == ["secrets"] && ![Grant::ControllerLicence, Grant::ControllerWriteback].contains(&grant)
-                {
+                if resources == ["secrets"] && grant != Grant::ControllerLicence {
                     assert!(rule.verbs == ["create"] || rule.resource_names.is_some(), "{grant:?}: {rule:?}");
                 }
             }

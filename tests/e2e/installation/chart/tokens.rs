@@ -73,14 +73,13 @@ const ROWS: &[Row] = &[
         title: "with `writeback.enabled`",
         account: "controller",
         is_optional: false,
-        may: &[
-            "create secrets home",
-            "get secrets home nsclass-agreed-default",
+        may: &["create secrets home", "get secrets home nsclass-agreed-default"],
+        may_not: &[
+            "list secrets home",
+            "get secrets pay git",
             "patch leases.coordination.k8s.io home nsclass-writeback-default",
         ],
-        may_not: &["list secrets home"],
     },
-    optional("with write-back inside it", &["get secrets pay git", "list horizontalpodautoscalers.autoscaling"]),
     optional("with `gate.mode` other than `None`", &["list secrets home"]),
     optional("with `claims.enabled`", &["use namespaceclasses.nsclass.io", "create,delete namespaces"]),
     optional("with `rbac.grants`", &["create,escalate,bind clusterroles.rbac.authorization.k8s.io"]),
@@ -266,13 +265,7 @@ async fn a28_f68_each_account_can_do_what_the_guide_says_and_not_more() -> Resul
     registers_only(&cp, &own, &[&url, &service("pay", "nsclass-webhook"), &service(RELEASE[1], "other")]).await?;
 
     let gate = format!(r#"gate={{ "mode": "Hybrid", "publicKeys": ["{}"] }}"#, SigningKey::generate()?.public());
-    let wide = [
-        "writeback.enabled=true",
-        "claims.enabled=true",
-        "rbac.grants=true",
-        &gate,
-        r#"webhook.url="https://127.0.0.1:9""#,
-    ];
+    let wide = ["claims.enabled=true", "rbac.grants=true", &gate, r#"webhook.url="https://127.0.0.1:9""#];
     helm(&admin, &["upgrade", "--reset-values"], RELEASE, &wide)?;
     for row in ROWS.iter().filter(|row| row.is_optional) {
         ensure_rights(&cp, row, row.may, true).await?;

@@ -75,7 +75,7 @@ pub(crate) const COMBINATIONS: &[Combination] = &[
     (
         "write-back",
         &[
-            "writeback={\"enabled\":true,\"pollSeconds\":30,\"repositoryMegabytes\":64,\"encryptTo\":[\"age1s7g28ufnu94sx8ds5fsvzhl538aw45q6fygdw883k42rpm5dfs9sdp4qa2\"]}",
+            "writeback={\"enabled\":true,\"deployment\":{\"enabled\":true},\"pollSeconds\":30,\"repositoryMegabytes\":64,\"encryptTo\":[\"age1s7g28ufnu94sx8ds5fsvzhl538aw45q6fygdw883k42rpm5dfs9sdp4qa2\"]}",
         ],
     ),
     (
@@ -89,7 +89,15 @@ pub(crate) const COMBINATIONS: &[Combination] = &[
             "certificates.certManager.issuerRef={\"kind\":\"ClusterIssuer\",\"name\":\"internal\"}",
         ],
     ),
-    ("audit events", &["writeback.enabled=true", "writeback.allowLocal=true", "writeback.audit.enabled=true"]),
+    (
+        "audit events",
+        &[
+            "writeback.enabled=true",
+            "writeback.deployment.enabled=true",
+            "writeback.allowLocal=true",
+            "writeback.audit.enabled=true",
+        ],
+    ),
     ("files", &["certificates.source=\"Files\"", FILES]),
     ("a webhook by URL", &["webhook.url=\"https://hook.example:8443\""]),
     ("no webhook replica", &["webhook.replicas=0", "webhook.failurePolicy=\"Ignore\""]),

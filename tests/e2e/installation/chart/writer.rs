@@ -1,10 +1,10 @@
 //! Write-back as a process of its own, under the account that the chart gives it (folders.md F68).
 
-use anyhow::{Context, Result, ensure};
-use k8s_openapi::api::{core::v1::ConfigMap, rbac::v1::Role};
+use anyhow::{Result, ensure};
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::{
     Api,
-    api::{Patch, PatchParams, PostParams},
+    api::{Patch, PatchParams},
 };
 use nsclass_shared::api::GitProvider;
 use nsclass_testkit::{
@@ -27,8 +27,9 @@ use super::{
 const LEASE: &str = "nsclass-writeback-default";
 const FILE: &str = "apps/settings.yaml";
 /// No webhook runs here.
-const INSIDE: [&str; 5] = [
+const VALUES: [&str; 6] = [
     "writeback.enabled=true",
+    "writeback.deployment.enabled=true",
     r#"rbac.kinds=[{ "apiGroups": [""], "resources": ["configmaps"] }]"#,
     r#"webhook={ "failurePolicy": "Ignore", "url": "https://127.0.0.1:9" }"#,
     r#"certificates.source="Files""#,
@@ -74,7 +75,7 @@ struct Stage {
 
 impl Stage {
     /// The chart, and the namespace `pay` that is connected to a folder. No process runs yet.
-    async fn open(has_writer: bool) -> Result<Self> {
+    async fn open() -> Result<Self> {
         let origin = Origin::with(&[
             ("apps/kustomization.yaml", "namespace: pay\nresources:\n- settings.yaml\n"),
             (FILE, SETTINGS),
@@ -83,7 +84,8 @@ impl Stage {
         server.admit("robot", "opens-sesame", Right::Write);
         let connected = CONNECTED.replace("$URL", &server.url()).replace("$CA", &json!(server.ca()).to_string());
         let stage = Self { cp, origin, _server: server, copies: tempfile::tempdir()? };
-        stage.install(has_writer)?;
+        let admin = Helm::find()?.on(stage.cp.kubeconfig("helm", &Identity::Admin)?);
+        helm(&admin, &["install"], RELEASE, &VALUES)?;
         stage.cp.apply_yaml("{ apiVersion: v1, kind: Namespace, metadata: { name: pay } }").await?;
         stage.put("one", "info").await?;
         stage.put("two", "info").await?;
@@ -91,18 +93,10 @@ impl Stage {
         Ok(stage)
     }
 
-    fn install(&self, has_writer: bool) -> Result<()> {
-        let (admin, value) = (
-            Helm::find()?.on(self.cp.kubeconfig("helm", &Identity::Admin)?),
-            format!("writeback.deployment.enabled={has_writer}"),
-        );
-        helm(&admin, &["upgrade", "--install"], RELEASE, &[&INSIDE[..], &[&value]].concat()).map(drop)
-    }
-
     async fn start(&self, role: &str) -> Result<Operator> {
         let account = if role == "writeback" { "nsclass-writeback" } else { "nsclass-controller" };
         let kubeconfig = self.cp.kubeconfig(role, &self.cp.service_account(RELEASE[1], account).await?)?;
-        let mut config: Value = serde_saphyr::from_str(&Rendered::with(&INSIDE)?.config()?)?;
+        let mut config: Value = serde_saphyr::from_str(&Rendered::with(&VALUES)?.config()?)?;
         config["writeback"] =
             json!({ "enabled": true, "allowLocal": true, "directory": self.copies.path().join(role) });
         Operator::start_with(kubeconfig, &config.to_string(), &[format!("--role={role}")]).await
@@ -138,40 +132,23 @@ impl Stage {
     }
 }
 
-#[tokio::test]
-async fn f68_a_switch_in_either_direction_has_one_writer_and_keeps_the_agreed_state() -> Result<()> {
-    let stage = Stage::open(false).await?;
-    // So each writer is stopped in the middle of a push.
-    stage.origin.answer_pushes_after(1)?;
-    let inside = stage.start("all").await?;
-    stage.writes("first").await?;
-    ensure!(stage.holder().await?.is_some());
-    inside.program().terminate().await?;
-    stage.install(true)?;
-    stage.cp.apply_yaml(SECRETS).await?;
+#[test]
+fn f68_the_chart_refuses_write_back_without_its_deployment_and_names_the_steps() -> Result<()> {
+    let said = Helm::find()?.template(&["writeback.enabled=true"])?;
 
-    // Only the agreed state tells these two edits apart.
-    let person = stage.origin.person("jane")?;
-    person.write(FILE, &stage.origin.files()?[FILE].replace("'info'", "'fatal'"))?;
-    person.push("Edit two")?;
-    stage.put("one", "second").await?;
-    let (writer, controller) = tokio::try_join!(stage.start("writeback"), stage.start("controller"))?;
-    stage.is_pushed(&["level: second", "'fatal'"]).await?;
-
-    controller.program().terminate().await?;
-    let (holder, inside) = (stage.holder().await?, stage.start("all").await?);
-    stage.writes("third").await?;
-    ensure!(stage.holder().await? == holder && inside.metric("nsclass_writeback_leader").await? < 0.5);
-    writer.program().terminate().await?;
-    stage.put("one", "fourth").await?;
-    stage.install(false)?;
-    stage.is_pushed(&["level: fourth", "'fatal'"]).await
+    ensure!(!said.is_success);
+    let link = "docs/reference/rare-changes.md#move-write-back-out-of-the-controller";
+    says(&said.complaints, &["set writeback.deployment.enabled", link])?;
+    says(include_str!("../../../../docs/reference/rare-changes.md"), &["## Move write-back out of the controller\n"])
 }
 
 #[tokio::test]
 async fn f68_a_writer_needs_a_role_for_secrets_delays_no_class_and_stops_at_a_release() -> Result<()> {
-    let stage = Stage::open(true).await?;
-    let (writer, controller) = tokio::try_join!(stage.start("writeback"), stage.start("controller"))?;
+    let stage = Stage::open().await?;
+    let controller = stage.start("controller").await?;
+    let secrets = Api::<Secret>::namespaced(stage.cp.admin(), RELEASE[1]);
+    eventually("the controller creates the key", async || Ok(secrets.get("nsclass-agreed-default").await?)).await?;
+    let writer = stage.start("writeback").await?;
     let providers = Api::<GitProvider>::namespaced(stage.cp.admin(), "pay");
     let remedy = "--resource-name git && kubectl create rolebinding nsclass-writeback-git -n pay --role nsclass-writeback-git --serviceaccount nsclass-system:nsclass-writeback";
     eventually("the provider says what to do", async || {
@@ -215,19 +192,6 @@ async fn f68_a_writer_needs_a_role_for_secrets_delays_no_class_and_stops_at_a_re
     ensure!(stage.holder().await?.is_none());
     writer.program().wait(GENEROUS).await?;
     says(&writer.log()?, &["the instance is released"])
-}
-
-#[tokio::test]
-async fn f68_inside_the_controller_it_works_with_a_role_that_lacks_its_lease() -> Result<()> {
-    let stage = Stage::open(false).await?;
-    let roles = Api::<Role>::namespaced(stage.cp.admin(), RELEASE[1]);
-    let mut role = roles.get("nsclass-controller").await?;
-    role.rules.as_mut().context("no rules")?.retain(|rule| rule.resource_names != Some(vec![LEASE.to_owned()]));
-    roles.replace("nsclass-controller", &PostParams::default(), &role).await?;
-    let inside = stage.start("all").await?;
-    stage.writes("first").await?;
-    ensure!(stage.holder().await?.is_none() && inside.metric("nsclass_writeback_leader").await? > 0.5);
-    Ok(())
 }
 
 #[test]

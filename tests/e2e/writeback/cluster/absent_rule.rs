@@ -8,7 +8,7 @@ use crate::helpers::writeback::Stage;
 #[tokio::test]
 async fn a_target_that_no_rule_uses_gets_a_warning() -> Result<()> {
     let stage = Stage::open("f20-unused").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.target("pay", "unused", json!({})).await?;
 

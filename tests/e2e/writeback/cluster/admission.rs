@@ -10,7 +10,7 @@ use crate::helpers::writeback::{Stage, definition};
 #[tokio::test]
 async fn bad20_an_invalid_rule_stalls_only_itself() -> Result<()> {
     let stage = Stage::open("bad20-rules").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     let author = json!({ "user": "test-admin", "groups": ["system:masters"] });
     let many: Vec<String> = (0..64).map(|i| format!("r{i}")).collect();
@@ -35,7 +35,7 @@ async fn bad20_an_invalid_rule_stalls_only_itself() -> Result<()> {
 #[tokio::test]
 async fn bad20_a_kind_is_watched_once_its_crd_is_installed() -> Result<()> {
     let stage = Stage::open("bad20-kind").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     let group = stage.group();
     let spec = json!({
@@ -77,7 +77,7 @@ async fn bad21_an_object_with_a_reserved_serde_json_key_affects_only_itself() ->
         eventually("the kind is served", async || stage.post(&widgets, &widget).await).await?;
     }
 
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     let spec = json!({
         "targetRef": { "name": "apps" }, "author": author, "rules": [{ "apiGroups": [group], "resources": ["widgets"] }],
@@ -102,7 +102,7 @@ async fn bad21_an_object_with_a_reserved_serde_json_key_affects_only_itself() ->
 #[tokio::test]
 async fn bad20_an_invalid_branch_secret_or_folder_is_reported() -> Result<()> {
     let stage = Stage::open("bad20-target").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     stage.target("pay", "next", json!({ "branch": "next" })).await?;

@@ -35,7 +35,7 @@ fn by(manager: &str) -> PatchParams {
 #[tokio::test]
 async fn f57_a_conflict_is_reported_until_a_commit_or_keep_live_ends_it() -> Result<()> {
     let stage = Stage::open("f57-conflict").await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     let level = |level: &str| SETTINGS.replace("level: info #", &format!("level: {level} #"));
@@ -44,7 +44,7 @@ async fn f57_a_conflict_is_reported_until_a_commit_or_keep_live_ends_it() -> Res
     let status = stage.until("GitTarget", "pay", "apps", "Ready", "False", "Conflict").await?.to_string();
     let words = "/one: Git and the live object disagree on data.level";
     ensure!(status.contains(words) && !status.contains("trace") && !status.contains("debug"), "{status}");
-    ensure!(stage.commits()? == 2 && operator.metric("nsclass_writeback_conflicts").await? > 0.5);
+    ensure!(stage.commits()? == 2 && writer.metric("nsclass_writeback_conflicts").await? > 0.5);
     eventually("an event names the field", async || {
         let events = stage.of::<Event>("pay").list(&ListParams::default()).await?;
         ensure!(events.iter().any(|event| event.note.as_ref().is_some_and(|note| note.contains(words))));
@@ -53,7 +53,7 @@ async fn f57_a_conflict_is_reported_until_a_commit_or_keep_live_ends_it() -> Res
     .await?;
     push(&stage, FILE, &level("debug"))?;
     stage.ready().await?;
-    ensure!(operator.metric("nsclass_writeback_conflicts").await? < 0.5);
+    ensure!(writer.metric("nsclass_writeback_conflicts").await? < 0.5);
 
     push(&stage, FILE, &level("trace").replace("'info'", "'fatal'"))?;
     stage.put("pay", "one", "warn").await?;
@@ -68,7 +68,7 @@ async fn f57_a_conflict_is_reported_until_a_commit_or_keep_live_ends_it() -> Res
 #[tokio::test]
 async fn f50_f57_a_new_leader_writes_what_changed_live_and_keeps_what_changed_in_git() -> Result<()> {
     let stage = Stage::open("f57-leader").await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.wire().await?;
     let at_once = Patch::Merge(json!({ "spec": { "commit": { "window": "0s" } } }));
     stage.of::<GitProvider>("pay").patch("origin", &by("kubectl"), &at_once).await?;
@@ -87,7 +87,7 @@ async fn f50_f57_a_new_leader_writes_what_changed_live_and_keeps_what_changed_in
         Ok(())
     })
     .await?;
-    stage.kill(&operator).await?;
+    stage.kill(&writer).await?;
 
     let person = stage.origin.person("jane")?;
     let edited = SETTINGS.replace("'info'", "'fatal'");
@@ -96,7 +96,7 @@ async fn f50_f57_a_new_leader_writes_what_changed_live_and_keeps_what_changed_in
     person.push("Edit two and delete three")?;
     stage.put("pay", "one", "debug").await?;
     stage.maps("pay").delete("four", &DeleteParams::default()).await?;
-    let _next = stage.operator().await?;
+    let _next = stage.writer().await?;
     ensure!(stage.file_says(FILE, "level: debug").await? == edited.replace("level: info #", "level: debug #"));
     eventually("the deletion follows in a commit of its own", async || {
         let files = stage.origin.files()?;
@@ -149,7 +149,7 @@ async fn f37_changes_of_appliers_and_autoscalers_are_not_written_but_those_of_pe
         async |manager, spec: Value| api.patch("web", &by(manager), &Patch::Strategic(json!({ "spec": spec }))).await;
     push(&stage, path, &text(&web(2, &["A", "B"])))?;
     apply(web(2, &["A", "B"])).await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("pay", json!({})).await?;
     ensure!(stage.target("pay", "web", json!({ "ignoreFields": ["spec..paused"] })).await.is_err());
     stage.target("pay", "web", json!({ "ignoreManagers": ["pipeline"], "ignoreFields": ["spec.paused"] })).await?;
@@ -177,8 +177,11 @@ async fn f37_changes_of_appliers_and_autoscalers_are_not_written_but_those_of_pe
     // An older revision, with another image and without a variable.
     apply(web(1, &["A"])).await?;
     let env = json!([{ "name": "A", "$patch": "delete" }]);
-    edit("kubectl-edit", json!({ "template": { "spec": { "containers": [{ "name": "web", "env": env }] } } })).await?;
-    stage.file_says(path, &text(&web(3, &["B"]))).await?;
+    edit("kubectl-patch", json!({ "template": { "spec": { "containers": [{ "name": "web", "env": env }] } } })).await?;
+    // Kubernetes records nobody for a removal, so it is made in Git too.
+    let status = stage.until("GitTarget", "pay", "web", "Ready", "False", "Conflict").await?.to_string();
+    ensure!(status.contains("env[name=A] was removed") && stage.commits()? == 3, "{status}");
+    push(&stage, path, &text(&web(3, &["B"])))?;
     stage.until("GitTarget", "pay", "web", "Ready", "True", "Pushed").await?;
 
     // Kubernetes records no manager for a scale while nobody owns the field.
@@ -198,7 +201,7 @@ async fn f37_changes_of_appliers_and_autoscalers_are_not_written_but_those_of_pe
 #[tokio::test]
 async fn f39_a_refusal_ends_with_its_rule() -> Result<()> {
     let stage = Stage::open("f39-ends").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.put_secret().await?;
     stage.rule("pay", "secrets", &["secrets"], json!({ "name": "apps" })).await?;

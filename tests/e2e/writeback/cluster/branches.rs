@@ -19,14 +19,14 @@ async fn start(prefix: &str, options: Value) -> Result<(Stage, Operator, Person)
     stage.origin.git(["config", "receive.denyNonFastForwards", "true"])?;
     // The base need not be the default branch.
     stage.origin.git(["symbolic-ref", "HEAD", "refs/heads/other"])?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     let provider = json!({ "branches": ["live", "next"], "baseBranches": ["main", "gone"], "pushOptions": options });
     stage.provider("pay", provider).await?;
     stage.target("pay", "apps", json!({ "branch": "live", "baseBranch": "main" })).await?;
     stage.rule("pay", "maps", &["configmaps"], json!({ "name": "apps" })).await?;
     stage.until("GitTarget", "pay", "apps", "Ready", "True", "Pushed").await?;
     stage.put("pay", "one", "debug").await?;
-    Ok((stage, operator, person))
+    Ok((stage, writer, person))
 }
 
 fn with_level(level: &str) -> String {
@@ -51,7 +51,7 @@ fn squash(person: &Person) -> Result<()> {
 
 #[tokio::test]
 async fn f66_squash_merges_lose_no_later_change_and_undo_no_revert() -> Result<()> {
-    let (stage, _operator, person) = start("f66-squash", json!([])).await?;
+    let (stage, _writer, person) = start("f66-squash", json!([])).await?;
     until_branch_has(&stage, &with_level("debug")).await?;
     assert_eq!(stage.commits()?, 1, "the base is never written");
 
@@ -76,7 +76,7 @@ async fn f66_squash_merges_lose_no_later_change_and_undo_no_revert() -> Result<(
 
 #[tokio::test]
 async fn f66_the_base_wins_each_kind_of_conflict_and_other_changes_stay() -> Result<()> {
-    let (stage, _operator, person) = start("f66-conflict", json!([])).await?;
+    let (stage, _writer, person) = start("f66-conflict", json!([])).await?;
     until_branch_has(&stage, &with_level("debug")).await?;
     person.git(["fetch", "--quiet"])?;
     person.git(["checkout", "live"])?;
@@ -109,7 +109,7 @@ async fn f66_the_base_wins_each_kind_of_conflict_and_other_changes_stay() -> Res
 #[tokio::test]
 async fn f67_push_options_go_with_live_changes_only() -> Result<()> {
     let options = json!(["merge_request.create", "merge_request.title=Live changes"]);
-    let (stage, _operator, person) = start("f67-options", options).await?;
+    let (stage, _writer, person) = start("f67-options", options).await?;
     let status = stage.until("GitTarget", "pay", "apps", "Ready", "False", "PushRefused").await?;
     says(&status.to_string(), &["remove spec.pushOptions"])?;
     let hook = stage.origin.path().join("hooks/pre-receive");
@@ -129,7 +129,7 @@ async fn f67_push_options_go_with_live_changes_only() -> Result<()> {
 
 #[tokio::test]
 async fn f65_a_base_that_cannot_be_followed_is_reported() -> Result<()> {
-    let (stage, _operator, _) = start("f65-refused", json!([])).await?;
+    let (stage, _writer, _) = start("f65-refused", json!([])).await?;
     for (path, branch, base, reason) in [
         ("b", "live", "unlisted", "BranchNotAllowed"),
         ("c", "live", "gone", "TargetConflict"),

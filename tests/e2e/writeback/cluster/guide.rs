@@ -6,7 +6,9 @@ use k8s_openapi::ByteString;
 use kube::Api;
 use nsclass_shared::api::WatchRule;
 use nsclass_testkit::{
-    OPERATOR_NAMESPACE, eventually,
+    OPERATOR_NAMESPACE,
+    assets::{self, KUSTOMIZE},
+    eventually,
     install::{apply_yaml, apply_yaml_as},
     until_rule_denies,
     webhook::{ServingFiles, Timeout, Webhook, template_at},
@@ -36,18 +38,18 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: { name: guide-kinds }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: guide-kinds }
-subjects: [{ kind: User, name: "CONTROLLER" }]
+subjects: [{ kind: User, name: "WRITER" }]
 "#;
-/// What a person has made in the namespace.
+/// What a person has made in the namespace, and wants in Git.
 const HAND_MADE: &str = r"
 apiVersion: v1
 kind: ConfigMap
-metadata: { name: web, namespace: pay }
+metadata: { name: web, namespace: pay, annotations: { nsclass.io/add: 'true' } }
 data: { level: info }
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web, namespace: pay }
+metadata: { name: web, namespace: pay, annotations: { nsclass.io/add: 'true' } }
 spec:
   replicas: 0
   selector: { matchLabels: { app: web } }
@@ -60,7 +62,8 @@ async fn the_page_about_write_back_works_as_printed() -> Result<()> {
     let person = stage.origin.person("admin")?;
     person.write("apps/pay/kustomization.yaml", "resources: []\n")?;
     person.push("Add a folder")?;
-    let _operator = stage.operator().await?;
+    let kustomize = tokio::task::spawn_blocking(|| assets::find(&KUSTOMIZE)).await??;
+    let _writer = stage.writer_with_programs(&[kustomize]).await?;
     let files = ServingFiles::new()?;
     let webhook = Webhook::start(stage.cp, &files, "writeback: { enabled: true, allowLocal: true }").await?;
     prepare(&stage, &webhook, &files).await?;
@@ -116,8 +119,8 @@ async fn prepare(stage: &Stage, webhook: &Webhook, files: &ServingFiles) -> Resu
         "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "git", "namespace": "pay" },
         "stringData": { "username": "robot", "password": "opens-sesame", "ca.crt": stage.server.ca() },
     });
-    let controller = format!("system:serviceaccount:{OPERATOR_NAMESPACE}:{}", stage.name("controller"));
-    let given = GIVEN.replace("CONTROLLER", &controller);
+    let writer = format!("system:serviceaccount:{OPERATOR_NAMESPACE}:{}", stage.name("writeback"));
+    let given = GIVEN.replace("WRITER", &writer);
     stage.cp.apply_yaml(&format!("{namespace}\n---\n{secret}\n---\n{configuration}\n---{given}")).await?;
     apply_yaml_as(&stage.cp.admin(), "kubectl", HAND_MADE).await.map(drop)
 }

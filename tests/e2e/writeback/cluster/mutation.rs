@@ -67,7 +67,7 @@ async fn f37_f63_git_gets_no_part_of_a_sidecar_and_the_replicas_pass_a_replaced_
         )
     })
     .await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("pay", json!({})).await?;
     stage.target("pay", "web", json!({})).await?;
     let author = json!({ "user": "test-admin", "groups": ["system:masters"] });

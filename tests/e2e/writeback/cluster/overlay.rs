@@ -33,7 +33,7 @@ async fn f42_f75_f78_edits_arrive_in_an_overlay_and_substituted_values_do_not() 
     stage.put("pay", "app", "info").await?;
     stage.put("pay", "new", "warn").await?;
 
-    let _operator = stage.operator_with_programs(&[kustomize]).await?;
+    let _writer = stage.writer_with_programs(&[kustomize]).await?;
     stage.provider("pay", json!({})).await?;
     let spec = json!({ "overlays": "Allowed", "newPatches": "Allowed", "newFiles": "Contextual" });
     stage.target("pay", "apps", spec).await?;

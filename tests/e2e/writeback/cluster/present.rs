@@ -36,7 +36,7 @@ async fn apply(stage: &Stage, level: &str) -> Result<()> {
 async fn f63_a_value_that_an_applier_has_patched_in_stays_hidden_from_a_target_that_is_made_again() -> Result<()> {
     let stage = Stage::open("f63-patched").await?;
     apply(&stage, "token=canary").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     stage.put("pay", "two", "saved").await?;
@@ -55,7 +55,7 @@ async fn f63_a_value_that_an_applier_has_patched_in_stays_hidden_from_a_target_t
 #[tokio::test]
 async fn f61_after_an_outage_only_the_present_is_written() -> Result<()> {
     let stage = Stage::open("f61-outage").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     stage.server.fault(Fault::Broken);
@@ -85,7 +85,7 @@ async fn f61_after_an_outage_only_the_present_is_written() -> Result<()> {
 #[tokio::test]
 async fn f61_an_edit_that_an_applier_undoes_before_its_commit_gets_a_warning() -> Result<()> {
     let stage = Stage::open("f61-undone").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     stage.server.fault(Fault::Broken);
@@ -110,7 +110,7 @@ async fn f61_an_edit_that_an_applier_undoes_before_its_commit_gets_a_warning() -
 #[tokio::test]
 async fn f61_queued_changes_that_a_deleted_secret_drops_are_named_in_a_warning() -> Result<()> {
     let stage = Stage::open("f61-dropped").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     stage.server.fault(Fault::Broken);
@@ -124,7 +124,7 @@ async fn f61_queued_changes_that_a_deleted_secret_drops_are_named_in_a_warning()
 async fn f61_a_refused_push_is_still_owed_after_a_commit_and_a_restart() -> Result<()> {
     use std::os::unix::fs::PermissionsExt;
     let stage = Stage::open("f61-refused").await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     let hook = stage.origin.path().join("hooks/pre-receive");
@@ -133,10 +133,10 @@ async fn f61_a_refused_push_is_still_owed_after_a_commit_and_a_restart() -> Resu
     std::fs::set_permissions(&hook, PermissionsExt::from_mode(0o755))?;
     stage.put("pay", "one", "debug").await?;
     stage.until("GitTarget", "pay", "apps", "Ready", "False", "PushRefused").await?;
-    operator.program().terminate().await?;
+    writer.program().terminate().await?;
     std::fs::remove_file(hook)?;
     push(&stage, "README.md", "Hello.\n")?;
-    let _next = stage.operator().await?;
+    let _next = stage.writer().await?;
     stage.file_says(FILE, "level: debug").await.map(drop)
 }
 
@@ -145,7 +145,7 @@ async fn f62_the_value_of_a_variable_stays_out_of_git_when_its_object_is_created
     let stage = Stage::open("f62-again").await?;
     push(&stage, FILE, &SETTINGS.replace("level: info #", "level: ${LEVEL} #"))?;
     apply(&stage, "canary").await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     stage.put("pay", "two", "a ${B}").await?;
@@ -163,9 +163,9 @@ async fn f62_the_value_of_a_variable_stays_out_of_git_when_its_object_is_created
         Ok(())
     })
     .await?;
-    stage.kill(&operator).await?;
+    stage.kill(&writer).await?;
     stage.put("pay", "one", "canary").await?;
-    let next = stage.operator().await?;
+    let next = stage.writer().await?;
     let status = stage.until("GitTarget", "pay", "apps", "Ready", "False", "Conflict").await?.to_string();
     ensure!(status.contains("data.level had a variable"), "{status}");
     ensure!(!(status + &stage.origin.git(["log", "-p"])?).contains("canary"));
@@ -181,13 +181,13 @@ async fn f62_a_target_with_hidden_places_writes_nothing_without_its_key() -> Res
     let stage = Stage::open("f62-key").await?;
     push(&stage, FILE, &SETTINGS.replace("level: info #", "level: ${LEVEL} #"))?;
     apply(&stage, "canary").await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     // The state is saved before each push. The pushed object is not edited again, because its state is saved only afterwards.
     stage.put("pay", "first", "first").await?;
     stage.file_says(&format!("apps/{}/core/configmaps/first.yaml", stage.name("pay")), "first").await?;
-    stage.kill(&operator).await?;
+    stage.kill(&writer).await?;
 
     let secrets: Api<Secret> = Api::namespaced(stage.cp.admin(), OPERATOR_NAMESPACE);
     let (name, delete) = (agreed_state_key(&stage.name("one")), DeleteParams::default());
@@ -196,23 +196,23 @@ async fn f62_a_target_with_hidden_places_writes_nothing_without_its_key() -> Res
     secrets.delete(&name, &delete).await?;
     stage.put("pay", "two", "second").await?;
     stage.put("pay", "three", "new").await?;
-    let (before, operator) = (stage.origin.tip()?, stage.operator().await?);
+    let (before, writer) = (stage.origin.tip()?, stage.writer().await?);
     ensure!(stopped().await?.to_string().contains(&name));
-    stage.kill(&operator).await?;
+    stage.kill(&writer).await?;
     ensure!(stage.origin.tip()? == before);
 
     // With the key, nothing is lost.
     secrets.delete(&name, &delete).await?;
     key.metadata.resource_version = None;
     secrets.create(&PostParams::default(), &key).await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     ensure!(stage.file_says(FILE, "second").await?.contains("${LEVEL}"));
     stage.pushed_but_not_built().await?;
-    stage.kill(&operator).await?;
+    stage.kill(&writer).await?;
 
     // The other remedy needs no restart.
     secrets.delete(&name, &delete).await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     let status = stopped().await?.to_string();
     let label = status.split(' ').find(|word| word.starts_with(AGREED_STATE_LABEL)).context("no label is named")?;
     let revisions: Api<ControllerRevision> = Api::namespaced(stage.cp.admin(), OPERATOR_NAMESPACE);
@@ -232,7 +232,7 @@ async fn f57_a_document_in_an_older_version_is_compared_in_that_version() -> Res
     );
     push(&stage, "web/web.yaml", &document)?;
     stage.cp.apply_yaml(&document).await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("pay", json!({})).await?;
     stage.target("pay", "web", json!({})).await?;
     let rule = json!({

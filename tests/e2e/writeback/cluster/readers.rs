@@ -11,7 +11,7 @@ use crate::helpers::writeback::Stage;
 #[tokio::test]
 async fn f58_a_rule_reads_only_objects_that_its_author_may_read() -> Result<()> {
     let stage = Stage::open("f58-author").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("pay", json!({})).await?;
     stage.target("pay", "apps", json!({ "conflicts": "KeepLive" })).await?;
     let (user, namespace) = (stage.name("jane"), stage.name("pay"));
@@ -49,7 +49,7 @@ async fn f58_a_rule_reads_only_objects_that_its_author_may_read() -> Result<()> 
 async fn f58_a_target_accepts_rules_only_from_allowed_namespaces() -> Result<()> {
     let stage = Stage::open("f58-foreign").await?;
     stage.managed_namespace("git").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("git", json!({})).await?;
     stage.target("git", "apps", json!({ "conflicts": "KeepLive" })).await?;
     let target = json!({ "name": "apps", "namespace": stage.name("git") });

@@ -1,4 +1,4 @@
-//! Least privilege: the controller runs with only the chart's roles, and uses all of them, by the API server's audit log.
+//! Least privilege: the writer runs with only the chart's roles, and uses all of them, by the API server's audit log.
 
 use anyhow::{Result, ensure};
 use kube::{Api, api::PostParams};
@@ -9,7 +9,8 @@ use serde_json::json;
 use crate::helpers::writeback::Stage;
 
 /// Permissions that this test does not use, and why they are granted.
-const UNUSED_HERE: [(&str, &str); 2] = [
+const UNUSED_HERE: [(&str, &str); 3] = [
+    ("get namespaces", "new and deleted objects"),
     ("list horizontalpodautoscalers.autoscaling", "objects with replicas"),
     ("patch events.events.k8s.io", "an event that repeats for minutes"),
 ];
@@ -18,7 +19,7 @@ const UNUSED_HERE: [(&str, &str); 2] = [
 async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -> Result<()> {
     let stage = Stage::open("writeback-rights").await?;
     let mark = stage.cp.audit().mark().await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     // Cluster-scoped objects are written to a folder of their own.
@@ -54,13 +55,13 @@ async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -
     })
     .await?;
 
-    let user = format!("system:serviceaccount:{OPERATOR_NAMESPACE}:{}", stage.name("controller"));
-    let granted = Grant::ControllerWriteback.rules(&Config::default().own_objects(""));
+    let user = format!("system:serviceaccount:{OPERATOR_NAMESPACE}:{}", stage.name("writeback"));
+    let granted = Grant::WritebackCluster.rules(&Config::default().own_objects(""));
     eventually("every right of it is used", async || {
         let requests = stage.cp.audit().since(mark).await?.by_user(&user);
         let mut left = unused(&granted, &requests);
         left.retain(|right| !UNUSED_HERE.iter().any(|(allowed, _)| allowed == right));
-        ensure!(left.is_empty(), "the controller may do what no test does: {left:#?}");
+        ensure!(left.is_empty(), "the writer may do what no test does: {left:#?}");
         Ok(())
     })
     .await?;

@@ -14,7 +14,7 @@ use crate::helpers::writeback::Stage;
 async fn f54_s25_rules_are_pending_while_their_target_is_out_of_scope() -> Result<()> {
     let stage = Stage::open("f54-target").await?;
     stage.managed_namespace("git").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("git", json!({})).await?;
     stage.target("git", "apps", json!({ "allowedNamespaces": [stage.name("pay")] })).await?;
     let target = json!({ "name": "apps", "namespace": stage.name("git") });
@@ -42,13 +42,13 @@ async fn f54_s25_rules_are_pending_while_their_target_is_out_of_scope() -> Resul
 #[tokio::test]
 async fn f54_s24_a_rule_out_of_scope_is_not_reconciled_and_catches_up_later() -> Result<()> {
     let stage = Stage::open("f54-rule").await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
-    let managed = async || operator.metric("nsclass_scope_namespaces{verdict=\"InScope\"}").await;
+    let managed = async || writer.metric("nsclass_scope_namespaces{verdict=\"InScope\"}").await;
     let before = managed().await?;
     stage.manage("pay", false).await?;
-    eventually("the controller knows that it is out of scope", async || {
+    eventually("the writer knows that it is out of scope", async || {
         ensure!(managed().await? < before, "not yet");
         Ok(())
     })
@@ -69,7 +69,7 @@ async fn f54_s24_a_rule_out_of_scope_is_not_reconciled_and_catches_up_later() ->
     let ours = requests.by_agent("nsclass-controller").writes();
     ensure!(ours.is_empty(), "unexpected requests:\n{ours}");
     ensure!(
-        operator.metric("nsclass_writeback_targets_not_ready{reason=\"OutOfScope\"}").await.is_err(),
+        writer.metric("nsclass_writeback_targets_not_ready{reason=\"OutOfScope\"}").await.is_err(),
         "a target that is out of scope counts as not ready, which raises an alert"
     );
     stage.manage("pay", true).await?;
@@ -81,7 +81,7 @@ async fn f54_s24_a_rule_out_of_scope_is_not_reconciled_and_catches_up_later() ->
 #[tokio::test]
 async fn f54_a_change_that_is_dropped_when_its_target_leaves_the_scope_is_written_when_it_returns() -> Result<()> {
     let stage = Stage::open("f54-pending").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     // With a commit window of ten minutes, the change is still queued when the namespace leaves the scope.

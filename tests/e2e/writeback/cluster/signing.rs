@@ -35,7 +35,7 @@ async fn f69_every_commit_is_signed_also_a_merge_and_after_a_lost_race() -> Resu
     stage.origin.git(["config", "gpg.ssh.program", &key.programs.join("ssh-keygen").to_string_lossy()])?;
     stage.provider("pay", json!({ "branches": ["live"], "baseBranches": ["main"] })).await?;
     change_secret(&stage, json!({ "stringData": { "signing.key": key.private.trim().replace('\n', "\r\n") } })).await?;
-    let operator = stage.operator_with_programs(std::slice::from_ref(&key.programs)).await?;
+    let writer = stage.writer_with_programs(std::slice::from_ref(&key.programs)).await?;
     stage.target("pay", "apps", json!({ "branch": "live", "baseBranch": "main" })).await?;
     stage.rule("pay", "maps", &["configmaps"], json!({ "name": "apps" })).await?;
     stage.ready().await?;
@@ -65,7 +65,7 @@ async fn f69_every_commit_is_signed_also_a_merge_and_after_a_lost_race() -> Resu
     let fingerprint = stage.origin.git(["log", "-1", "--format=%GF", ours.lines().next().context("no commit")?])?;
     let status = stage.status("GitProvider", "pay", "origin").await?.to_string();
     says(&status, &["signed with the key SHA256:", fingerprint.trim()])?;
-    let shown = format!("{history}{}{}", operator.log()?, stage.pushed_but_not_built().await?);
+    let shown = format!("{history}{}{}", writer.log()?, stage.pushed_but_not_built().await?);
     ensure!(key.private.lines().all(|line| line.len() < 20 || !shown.contains(line)), "the key is shown");
     Ok(())
 }
@@ -73,7 +73,7 @@ async fn f69_every_commit_is_signed_also_a_merge_and_after_a_lost_race() -> Resu
 #[tokio::test]
 async fn f69_a_key_that_cannot_be_used_stops_the_provider_and_nothing_is_pushed() -> Result<()> {
     let (stage, key) = (Stage::open("f69-unusable").await?, KeyPair::new("")?);
-    let _operator = stage.operator_with_programs(std::slice::from_ref(&key.programs)).await?;
+    let _writer = stage.writer_with_programs(std::slice::from_ref(&key.programs)).await?;
     stage.wire().await?;
     stage.ready().await?;
     says(&stage.status("GitProvider", "pay", "origin").await?.to_string(), &["commits are not signed"])?;

@@ -31,9 +31,9 @@ async fn f52_the_api_server_leaves_a_standby_for_the_leader() -> Result<()> {
     let cp = ControlPlane::start(options).await?;
     let audit = json!({ "address": "127.0.0.1:0", "certificateDirectory": files.dir(), "tokenFile": token });
     let config = json!({ "writeback": { "enabled": true, "directory": dir.path(), "audit": audit } }).to_string();
-    let options = OperatorOptions { config, ..OperatorOptions::default() };
+    let options = OperatorOptions { config, args: vec!["--role=writeback".to_owned()], ..OperatorOptions::default() };
     let leader = Operator::start(&cp, options.clone()).await?;
-    until_counted(&leader, "nsclass_leader").await?;
+    until_counted(&leader, "nsclass_writeback_leader").await?;
     let standby = Operator::start(&cp, options).await?;
 
     let both = async || Ok([audit_address(&standby)?, audit_address(&leader)?]);

@@ -25,7 +25,7 @@ async fn stays_at(stage: &Stage, commits: usize) -> Result<()> {
 async fn f54_a_suspended_namespace_commits_no_queued_edit_and_later_only_what_still_differs() -> Result<()> {
     let stage = Stage::open("f54-suspend").await?;
     let namespace = stage.name("pay");
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     let commits = stage.commits()?;
@@ -43,10 +43,10 @@ async fn f54_a_suspended_namespace_commits_no_queued_edit_and_later_only_what_st
         ensure!(status.to_string().contains(&format!("nsclass resume --namespace {namespace}")), "{status:#}");
     }
     set_window("1s").await?;
-    operator.program().terminate().await?;
-    let operator = stage.operator().await?;
+    writer.program().terminate().await?;
+    let writer = stage.writer().await?;
     stays_at(&stage, commits).await?;
-    let not_ready = operator.metric("nsclass_writeback_targets_not_ready{reason=\"Suspended\"}").await;
+    let not_ready = writer.metric("nsclass_writeback_targets_not_ready{reason=\"Suspended\"}").await;
     ensure!(not_ready.is_err(), "it would raise an alert");
 
     let person = stage.origin.person("admin")?;
@@ -67,7 +67,7 @@ async fn f54_a_suspended_namespace_commits_no_queued_edit_and_later_only_what_st
 async fn f54_a_target_in_another_namespace_goes_on_until_it_is_suspended_itself() -> Result<()> {
     let stage = Stage::open("f54-suspend-other").await?;
     let home = stage.managed_namespace("git").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("git", json!({})).await?;
     stage.target("git", "apps", json!({ "allowedNamespaces": [stage.name("pay")] })).await?;
     stage.rule("pay", "maps", &["configmaps"], json!({ "name": "apps", "namespace": home })).await?;

@@ -116,9 +116,7 @@ async fn stream(client: Client, live: Arc<Live>, stage: Arc<Stage>) -> Result<()
             let mut value = serde_json::to_value(object)?;
             value["apiVersion"] = json!("v1");
             value["kind"] = json!("ConfigMap");
-            let value = live::clean(&value, None);
-            live.put(id("configmaps", &name), value.clone());
-            What::Put(Arc::new(value))
+            live.put(id("configmaps", &name), live::clean(&value, None)).what
         } else {
             live.delete(&name);
             What::Delete

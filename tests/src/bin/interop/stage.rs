@@ -8,7 +8,7 @@ use kube::{
     api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams},
 };
 use nsclass_testkit::{
-    ControlPlane, Flux, Operator, OperatorOptions, Options, ScratchDir, Screen, git_server::KeyPair,
+    ControlPlane, Flux, Identity, Operator, OperatorOptions, Options, ScratchDir, Screen, git_server::KeyPair,
     install::ensure_namespace,
 };
 use serde_json::{Value, json};
@@ -23,6 +23,7 @@ pub const PATIENCE: Duration = Duration::from_secs(90);
 pub struct Stage {
     pub screen: Screen,
     _operator: Operator,
+    _writer: Operator,
     flux: Flux,
     pub repository: Repository,
     /// Gitea trusts its signatures.
@@ -42,14 +43,16 @@ impl Stage {
         let permit = ["kustomize.toolkit.fluxcd.io/*/Kustomization", "*/ServiceAccount"]
             .map(|kind| format!("{kind} in {NAMESPACE}"));
         let config = json!({ "writeback": writeback, "policy": { "permit": permit } }).to_string();
-        let operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
+        let operator =
+            Operator::start(&cp, OperatorOptions { config: config.clone(), ..OperatorOptions::default() }).await?;
+        let writer = Operator::start_writer(cp.kubeconfig("writer", &Identity::Admin)?, &config).await?;
         ensure_namespace(&cp.admin(), NAMESPACE).await?;
         let secret = json!({
             "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "git", "namespace": NAMESPACE },
             "stringData": repository.credentials(),
         });
         cp.apply_yaml(&secret.to_string()).await?;
-        Ok(Self { screen, _operator: operator, flux, repository, key, cp, _copies: copies })
+        Ok(Self { screen, _operator: operator, _writer: writer, flux, repository, key, cp, _copies: copies })
     }
 
     /// Checks something; see [`Screen::check_within`].

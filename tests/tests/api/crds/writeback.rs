@@ -1,11 +1,13 @@
 //! The write-back kinds: stored objects, refusals by the server, and columns.
 
 use anyhow::{Result, ensure};
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{
     Api, Client, Resource,
     api::{Patch, PatchParams, PostParams, Request},
 };
 use nsclass_shared::api::{ClusterWatchRule, GitProvider, GitTarget, WatchRule};
+use nsclass_testkit::{ControlPlane, eventually};
 use serde_json::{Value, json};
 
 use super::{client, columns::table_in, create, ensure_refused};
@@ -33,6 +35,7 @@ async fn a_provider_and_a_target_get_their_defaults() -> Result<()> {
     ensure!(provider["spec"]["commit"]["window"] == "5s", "{provider:#}");
     let target = create_in::<GitTarget>(&client, &object("GitTarget", "defaults", &target("apps"))).await?;
     ensure!(target["spec"]["prune"] == "OnEvent" && target["spec"]["newFiles"] == "Explicit", "{target:#}");
+    ensure!(target["spec"]["add"] == "OnRequest", "{target:#}");
     Ok(())
 }
 
@@ -182,5 +185,37 @@ async fn c75_a_new_object_says_that_it_has_not_been_processed() -> Result<()> {
     ] {
         ensure!(created["status"]["observedGeneration"] == -1, "{created:#}");
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn f37_a_new_pattern_in_person_managers_is_refused_by_name_and_a_stored_one_is_kept() -> Result<()> {
+    let cp = ControlPlane::exclusive().await?;
+    let client = cp.admin();
+    let mut spec = target("apps");
+    spec["personManagers"] = json!(["dashboard", "kubectl-*"]);
+    let with_pattern = object("GitTarget", "pattern", &spec);
+    ensure_refused(create_in::<GitTarget>(&client, &with_pattern).await, &["kubectl-* is a pattern", "exact name"])?;
+
+    // The schema of an earlier release had no such rule.
+    let definitions = Api::<CustomResourceDefinition>::all(client.clone());
+    let params = PatchParams::default();
+    let current = json!({ "spec": definitions.get("gittargets.nsclass.io").await?.spec });
+    let mut earlier = current.clone();
+    let schema = &mut earlier["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
+    schema["properties"]["spec"]["properties"]["personManagers"]["items"] = json!({ "type": "string" });
+    definitions.patch("gittargets.nsclass.io", &params, &Patch::Merge(earlier)).await?;
+    eventually("it is stored", async || Ok(create_in::<GitTarget>(&client, &with_pattern).await?)).await?;
+    definitions.patch("gittargets.nsclass.io", &params, &Patch::Merge(current)).await?;
+
+    let targets: Api<GitTarget> = Api::namespaced(client, "default");
+    let another = Patch::Merge(json!({ "spec": { "personManagers": ["oc?"] } }));
+    let dry_run = PatchParams::default().dry_run();
+    eventually("the rule is back", async || {
+        ensure_refused(targets.patch("pattern", &dry_run, &another).await, &["oc?"])
+    })
+    .await?;
+    targets.patch("pattern", &params, &Patch::Merge(json!({ "spec": { "add": "Always" } }))).await?;
+    targets.patch_status("pattern", &params, &Patch::Merge(json!({ "status": { "commit": "abc" } }))).await?;
     Ok(())
 }

@@ -36,7 +36,8 @@ async fn f37_f79_the_team_can_apply_its_folder_after_each_step_of_a_move_in() ->
     grant_rights(&stage).await?;
     push_manifests(&stage, true)?;
     eventually("the team's first apply passes", async || apply_folder(&stage).await).await?;
-    let _operator = stage.operator().await?;
+    let _controller = stage.controller().await?;
+    let _writer = stage.writer().await?;
     watch_namespace(&stage).await?;
     check_folder(&stage, "start").await?;
 
@@ -55,7 +56,7 @@ async fn f37_f79_the_team_can_apply_its_folder_after_each_step_of_a_move_in() ->
     follows(&stage, "pay", &class).await?;
     ensure!(!check_folder(&stage, "class-edited").await?.contains("NetworkPolicy\n"));
 
-    set_exception(&stage, Some("NetworkPolicy/deny")).await?;
+    edit_namespace(&stage, "make", json!({ "annotations": { EXCEPT_ANNOTATION: "NetworkPolicy/deny" } })).await?;
     until_managed(&stage, false).await?;
     ensure!(!check_folder(&stage, "exception-made").await?.contains("NetworkPolicy\n"));
 
@@ -65,12 +66,12 @@ async fn f37_f79_the_team_can_apply_its_folder_after_each_step_of_a_move_in() ->
     policies.patch("deny", &PatchParams::default(), &Patch::Merge(edit)).await?;
     ensure!(!check_folder(&stage, "exception-edited").await?.contains("NetworkPolicy\n"));
 
-    set_exception(&stage, None).await?;
+    edit_namespace(&stage, "end", json!({ "annotations": { EXCEPT_ANNOTATION: null } })).await?;
     until_managed(&stage, true).await?;
     ensure!(!check_folder(&stage, "exception-ended").await?.contains("NetworkPolicy\n"));
 
     // The class has made the orphan, and no person has asked for its document.
-    stage.leave("pay").await?;
+    edit_namespace(&stage, "leave", json!({ "labels": { CLASS_LABEL: null } })).await?;
     until_managed(&stage, false).await?;
     let text = check_folder(&stage, "class-left").await?;
     ensure!(!text.contains(CLASS_LABEL) && !text.contains("NetworkPolicy\n"), "{text}");
@@ -97,7 +98,7 @@ fn class_spec(policy_types: &[&str]) -> Value {
     })
 }
 
-/// Lets the controller and the team write the kinds of the folder. Only the controller has the verb `manage`.
+/// Lets the operator and the team use the kinds of the folder. Only the controller has the verb `manage`.
 async fn grant_rights(stage: &Stage) -> Result<()> {
     let name = stage.name("kinds");
     let rules = [
@@ -113,6 +114,7 @@ async fn grant_rights(stage: &Stage) -> Result<()> {
         "subjects": [
             { "kind": "User", "name": TEAM },
             { "kind": "ServiceAccount", "namespace": OPERATOR_NAMESPACE, "name": stage.name("controller") },
+            { "kind": "ServiceAccount", "namespace": OPERATOR_NAMESPACE, "name": stage.name("writeback") },
         ],
     });
     stage.cp.apply_yaml(&format!("{role}\n---\n{binding}")).await.map(drop)
@@ -167,8 +169,10 @@ async fn watch_namespace(stage: &Stage) -> Result<()> {
     .await
 }
 
-async fn set_exception(stage: &Stage, entry: Option<&str>) -> Result<()> {
-    let patch = json!({ "metadata": { "annotations": { EXCEPT_ANNOTATION: entry } } });
+/// Patches the metadata of the Namespace. A removal is committed only with a new value, so this also notes a `reason`.
+async fn edit_namespace(stage: &Stage, reason: &str, mut metadata: Value) -> Result<()> {
+    metadata["annotations"]["example.com/reason"] = json!(reason);
+    let patch = json!({ "metadata": metadata });
     stage.namespaces().patch(&stage.name("pay"), &PatchParams::default(), &Patch::Merge(patch)).await?;
     Ok(())
 }

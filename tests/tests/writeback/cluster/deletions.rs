@@ -12,7 +12,7 @@ use crate::helpers::writeback::{SETTINGS, Stage};
 #[tokio::test]
 async fn f50_a_deletion_keeps_its_document_until_the_remedy_of_the_event_is_followed() -> Result<()> {
     let stage = Stage::open("f50-request").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.put("pay", "three", "new").await?;
     stage.file_says(&format!("apps/{}/core/configmaps/three.yaml", stage.name("pay")), "level: new").await?;
@@ -35,7 +35,7 @@ async fn f50_a_deletion_keeps_its_document_until_the_remedy_of_the_event_is_foll
 #[tokio::test]
 async fn f50_an_object_with_an_unusual_name_is_found_when_it_is_back_without_its_label() -> Result<()> {
     let stage = Stage::open("f50-name").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("pay", json!({})).await?;
     stage.target("pay", "apps", json!({ "prune": "Always" })).await?;
     let (name, labels) = ("Site Admins#1", json!({ "tier": "web" }));
@@ -70,7 +70,7 @@ async fn f50_an_object_with_an_unusual_name_is_found_when_it_is_back_without_its
 #[tokio::test]
 async fn f50_an_object_that_is_back_without_its_label_keeps_its_document_and_an_event_says_so() -> Result<()> {
     let stage = Stage::open("f50-label").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("pay", json!({})).await?;
     stage.target("pay", "apps", json!({ "prune": "Always" })).await?;
     let spec = json!({

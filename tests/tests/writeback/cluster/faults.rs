@@ -17,7 +17,7 @@ use crate::helpers::writeback::{Stage, definition};
 #[tokio::test]
 async fn f51_a_killed_leader_loses_and_repeats_no_change() -> Result<()> {
     let stage = Stage::open("f51-killed").await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     // A window that does not end during the test.
@@ -31,10 +31,10 @@ async fn f51_a_killed_leader_loses_and_repeats_no_change() -> Result<()> {
         Ok(())
     })
     .await?;
-    stage.kill(&operator).await?;
+    stage.kill(&writer).await?;
     let short = json!({ "spec": { "commit": { "window": "1s" } } });
     providers.patch("origin", &PatchParams::default(), &Patch::Merge(short)).await?;
-    let _next = stage.operator().await?;
+    let _next = stage.writer().await?;
     stage.file_says("apps/settings.yaml", "level: debug # or debug").await?;
     stage.ready().await?;
     ensure!(stage.commits()? == before + 1, "{:?}", stage.origin.log()?);
@@ -44,7 +44,7 @@ async fn f51_a_killed_leader_loses_and_repeats_no_change() -> Result<()> {
 #[tokio::test]
 async fn f51_after_a_failed_push_each_change_is_committed_once() -> Result<()> {
     let stage = Stage::open("f51-dies").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     let before = stage.commits()?;
@@ -65,7 +65,7 @@ async fn f51_after_a_failed_push_each_change_is_committed_once() -> Result<()> {
 #[tokio::test]
 async fn f57_commits_of_users_are_kept_while_objects_change() -> Result<()> {
     let stage = Stage::open("f57-person").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     let person = stage.origin.person("jane")?;
@@ -98,7 +98,7 @@ async fn f23_f50_an_unavailable_api_group_changes_and_deletes_nothing() -> Resul
             .context("not served")
     };
     eventually("the kind is served", async || widget("one").await).await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     let widgets_too = json!({
         "targetRef": { "name": "apps" }, "author": { "user": "test-admin", "groups": ["system:masters"] },
@@ -154,7 +154,7 @@ async fn f50_a_deletion_waits_while_the_watch_of_most_objects_is_broken() -> Res
         eventually("the kind is served", async || stage.cp.apply_yaml(&widget.to_string()).await).await?;
     }
 
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     let rule = json!({
         "targetRef": { "name": "apps" }, "author": { "user": "test-admin", "groups": ["system:masters"] },

@@ -13,7 +13,7 @@ use crate::helpers::writeback::{SETTINGS, Stage};
 #[tokio::test]
 async fn f51_a_live_change_is_committed_and_keeps_comments() -> Result<()> {
     let stage = Stage::open("f51-place").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     let status = stage.ready().await?;
     ensure!(stage.commits()? == 1, "equal content must not cause a commit: {:?}", stage.origin.log()?);
@@ -34,7 +34,7 @@ async fn f51_a_live_change_is_committed_and_keeps_comments() -> Result<()> {
 #[tokio::test]
 async fn f21_a_folder_with_an_unsupported_key_is_not_written_until_it_is_fixed() -> Result<()> {
     let stage = Stage::open("f21-fix").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     let admin = stage.origin.person("admin")?;
@@ -64,7 +64,7 @@ async fn f50_a_document_whose_object_was_never_seen_waits_for_an_applier() -> Re
     let stage = Stage::open("f50-orphans").await?;
     // A document without a live object, from before the rule existed.
     stage.maps("pay").delete("two", &DeleteParams::default()).await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     // A target can be ready before its rule is watched, and a deletion counts only if the object was seen before.
@@ -94,7 +94,7 @@ async fn f50_a_document_whose_object_was_never_seen_waits_for_an_applier() -> Re
 #[tokio::test]
 async fn f50_watched_deletions_of_most_objects_are_a_conflict_until_the_objects_are_back() -> Result<()> {
     let stage = Stage::open("f50-many").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     let names = ["three", "four", "five", "six"];
@@ -138,13 +138,13 @@ async fn f50_with_prune_never_the_log_and_an_event_say_that_a_document_stays() -
     stage.wire().await?;
     let never = json!({ "spec": { "prune": "Never" } });
     stage.of::<GitTarget>("pay").patch("apps", &PatchParams::default(), &Patch::Merge(never)).await?;
-    let operator = stage.operator().await?;
+    let writer = stage.writer().await?;
     stage.put("pay", "three", "new").await?;
     stage.file_says(&format!("apps/{}/core/configmaps/three.yaml", stage.name("pay")), "level: new").await?;
 
     stage.prune("one").await?;
     eventually("the log names the object", async || {
-        ensure!(operator.log()?.lines().any(|line| line.contains("its document stays") && line.contains("/one")));
+        ensure!(writer.log()?.lines().any(|line| line.contains("its document stays") && line.contains("/one")));
         Ok(())
     })
     .await?;
@@ -156,7 +156,7 @@ async fn f50_with_prune_never_the_log_and_an_event_say_that_a_document_stays() -
 #[tokio::test]
 async fn f50_objects_deleted_without_a_rule_are_removed_with_the_next_one() -> Result<()> {
     let stage = Stage::open("f50-unwatched").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     for name in ["one", "two"] {
@@ -192,7 +192,7 @@ async fn f50_objects_deleted_without_a_rule_are_removed_with_the_next_one() -> R
 #[tokio::test]
 async fn f39_a_secret_is_not_written_and_counted() -> Result<()> {
     let stage = Stage::open("f39-secret").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.provider("pay", json!({})).await?;
     stage.target("pay", "apps", json!({})).await?;
     stage.rule("pay", "both", &["configmaps", "secrets"], json!({ "name": "apps" })).await?;
@@ -216,7 +216,7 @@ async fn f39_a_secret_is_not_written_and_counted() -> Result<()> {
 #[tokio::test]
 async fn f60_deleting_a_target_stops_its_writes_and_keeps_the_folder() -> Result<()> {
     let stage = Stage::open("f60-gone").await?;
-    let _operator = stage.operator().await?;
+    let _writer = stage.writer().await?;
     stage.wire().await?;
     stage.ready().await?;
     let targets: kube::Api<GitTarget> = stage.of("pay");

@@ -6,11 +6,7 @@ use nsclass_manifests::identity::LiveId;
 use tokio::time::Instant;
 
 use super::{Tip, Worker};
-use crate::{
-    change::TargetKey,
-    merge::{Agreed, store::StoreError},
-    report::Notice,
-};
+use crate::{change::TargetKey, merge::Agreed, report::Notice, store::StoreError};
 
 /// The delay after a state could not be loaded or saved.
 const RETRY: Duration = Duration::from_secs(3);

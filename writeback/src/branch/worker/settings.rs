@@ -14,9 +14,9 @@ use crate::{
     branch::seal::Sealer,
     change::{Streamed, TargetKey},
     git::Budget,
-    merge::store::Store,
     metrics::WritebackMetrics,
     report::{Leadership, Reports},
+    store::Store,
 };
 
 /// The settings and services that all workers share.

@@ -20,10 +20,8 @@ use crate::{
         TargetKey, Unfit, What,
         batch::{Step, Work},
     },
-    merge::{
-        Origin, Present,
-        store::{StoreError, request},
-    },
+    merge::{Origin, Present},
+    store::{StoreError, request},
 };
 
 impl Worker {

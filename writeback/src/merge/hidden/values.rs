@@ -11,7 +11,7 @@ use crate::merge::key::Key;
 const LONGEST_SEARCHED: usize = 16 << 10;
 /// The same holds for the values of other objects, if a full search would hash more bytes than this. A large target
 /// can have values of very many lengths.
-const MAX_HASHED_BYTES: usize = 64 << 20;
+pub(super) const MAX_HASHED_BYTES: usize = 64 << 20;
 /// What one hash costs besides its text, in bytes.
 const BYTES_PER_HASH: usize = 128;
 
@@ -66,7 +66,12 @@ pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The parts of a text that have one of these fingerprints.
-fn find<'t>(key: &Key, fingerprints: &Fingerprints, text: &'t str, max_hashed_bytes: usize) -> BTreeSet<&'t str> {
+pub(super) fn find<'t>(
+    key: &Key,
+    fingerprints: &Fingerprints,
+    text: &'t str,
+    max_hashed_bytes: usize,
+) -> BTreeSet<&'t str> {
     let lengths: BTreeSet<usize> = fingerprints.range(..(text.len() + 1, 0)).map(|(length, _)| *length).collect();
     let hashed_bytes: usize = lengths.iter().map(|length| (text.len() - length + 1) * (length + BYTES_PER_HASH)).sum();
     let is_hidden = |part: &&str| fingerprints.contains(&(part.len(), key.text(0, part)));

@@ -162,14 +162,7 @@ fn f37_a_restored_object_of_an_applier_gets_no_document() {
         let mut world = World::new(&[]);
         let restored = owned(restored, &[manager("kubectl-create", 1, &json!({"f:data": {"f:password": {}}}))]);
         world.put(&restored);
-        assert_eq!((world.git.contains_key("m"), world.notes.is_empty()), (is_written, is_written), "{key}");
-
-        let own = map("m", &json!({"password": "canary-value"}));
-        let mut world = World::agreed_on(std::slice::from_ref(&own));
-        world.prune(&own);
-        assert!(world.git.is_empty());
-        world.put(&restored);
-        assert!(world.git.contains_key("m"), "an object of this folder does not get its document back with {key}");
+        assert_eq!(world.git.contains_key("m"), is_written, "{key}");
     }
 }
 

@@ -21,6 +21,8 @@ pub(super) struct Client {
 
 pub(super) const FLUX: Client = Client { name: world::FLUX, operation: "Apply" };
 pub(super) const ROLLBACK: Client = Client::update("kubectl");
+pub(super) const APPLY: Client = Client::update("kubectl-client-side-apply");
+pub(super) const EDIT: Client = Client::update("kubectl-edit");
 
 impl Client {
     pub(super) const fn update(name: &'static str) -> Self {
@@ -60,10 +62,15 @@ pub(super) struct Workload {
     times: BTreeMap<Client, i64>,
     /// Who has created the object, and so owns its container.
     creator: Option<Client>,
+    uid: i64,
     pub(super) clock: i64,
 }
 
 impl Workload {
+    pub(super) fn created_at(second: i64) -> Self {
+        Self { uid: second, clock: second, ..Self::default() }
+    }
+
     /// Sets one value. The client owns it if it has changed.
     pub(super) fn set(&mut self, client: Client, name: &str, value: &str) {
         self.creator.get_or_insert(client);
@@ -72,6 +79,12 @@ impl Workload {
             self.owners.insert(name.into(), client);
             self.times.insert(client, self.clock);
         }
+    }
+
+    /// Removes a value, for which Kubernetes records nobody.
+    pub(super) fn remove(&mut self, name: &str) {
+        self.values.remove(name);
+        self.owners.remove(name);
     }
 
     /// Makes the object equal to `state`. Only an apply gets a new time for a removal.
@@ -96,7 +109,9 @@ impl Workload {
 
     pub(super) fn object(&self) -> Value {
         let entries: Vec<_> = self.times.iter().map(|(client, second)| self.entry(*client, *second)).collect();
-        owned(deployment(&self.values), &entries)
+        let mut object = owned(deployment(&self.values), &entries);
+        object["metadata"]["uid"] = json!(self.uid.to_string());
+        object
     }
 
     fn entry(&self, client: Client, second: i64) -> Value {

@@ -2,7 +2,10 @@ use nsclass_shared::api::Conflicts;
 use serde_json::{Value, json};
 
 use super::world::{FLUX, World, id, manager, map};
-use crate::merge::{Records, ignore::Pattern, store::lines};
+use crate::{
+    merge::{Records, ignore::Pattern},
+    store::lines,
+};
 
 /// A Deployment. `env` is like `A=1 B=2`.
 fn web(image: &str, env: &str) -> Value {

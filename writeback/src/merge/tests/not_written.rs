@@ -21,20 +21,20 @@ fn document(version: &str) -> Value {
 }
 
 #[test]
-fn f37_the_first_edit_by_a_person_of_an_object_without_a_document_gets_a_warning() {
+fn f37_an_edit_by_a_person_of_an_object_without_a_document_gets_a_warning() {
     let mut world = World::new(&[]);
     world.list_maps(&[live("v1", &[("kubectl-edit", 2)])]);
     world.put(&live("v2", &[(FLUX, 3)]));
     world.put(&live("v3", &[("kube-controller-manager", 4)]));
     assert_eq!(world.not_written, [""; 0]);
-    assert_eq!(world.agreed.coverage(&world.folder()), "0 of 1 watched objects have a document");
+    insta::assert_snapshot!(world.agreed.coverage(&world.folder()), @"0 of 1 watched objects have a document, and 1 without. To add a hand-made object, annotate it with nsclass.io/add=true");
 
     world.put(&live("v4", &[("kubectl-edit", 5)]));
-    world.put(&live("v5", &[("kubectl-edit", 6)]));
+    world.list_maps(&[live("v4", &[("kubectl-edit", 5)])]);
     assert!(matches!(&world.not_written[..], [only] if only.contains("spec.path")), "{:?}", world.not_written);
     assert!(world.git.is_empty());
 
-    world.git.insert("m".to_owned(), document("v5"));
+    world.git.insert("m".to_owned(), document("v4"));
     assert_eq!(world.agreed.coverage(&world.folder()), "1 of 1 watched objects have a document");
 }
 
@@ -42,7 +42,7 @@ fn f37_the_first_edit_by_a_person_of_an_object_without_a_document_gets_a_warning
 fn f57_a_rollback_that_was_not_seen_gets_one_warning_and_changes_nothing() {
     for (before, after, warnings) in [
         ((FLUX, 2), &[("kubectl-edit", 9)][..], 1),
-        (("kubectl-edit", 2), &[("kubectl-edit", 9)], 1),
+        (("kubectl-edit", 2), &[("kubectl", 9)], 1),
         // The release is not applied yet.
         ((FLUX, 2), &[(FLUX, 2)], 0),
         ((FLUX, 2), &[(FLUX, 2), ("kubectl-edit", 9)], 0),

@@ -17,34 +17,68 @@ fn set_by(name: &str, level: &str) -> Value {
 }
 
 #[test]
-fn f37_only_kubectl_nsclass_and_the_listed_managers_are_people() {
-    let people = ["kubectl", "kubectl.exe", "kubectl-edit", "nsclass", "dashboard"];
-    let known_tools =
+fn f37_only_the_commands_that_name_their_change_and_the_listed_managers_are_people() {
+    let people = [
+        "kubectl-edit",
+        "kubectl-patch",
+        "kubectl-set",
+        "kubectl-label",
+        "kubectl-annotate",
+        "nsclass",
+        "dashboard",
+        "oc",
+    ];
+    let silent =
         [FLUX, FIELD_MANAGER, "helm", "Reloader", "kube-controller-manager", "kubectl-pipeline", "on-both-lists"];
-    let unknown = ["sleeper", "kubectlish", "nsclass-tests"];
-    for name in people.iter().chain(&known_tools).chain(&unknown) {
-        for documents in [vec![settings("info")], vec![]] {
-            let mut world = World::agreed_on(&documents);
-            world.options.conflicts = Conflicts::KeepLive;
-            world.options.managers.people = ["dashboard", "on-both-lists", FLUX].map(String::from).into();
-            world.options.managers.ignored = ["kubectl-pipeline", "on-both-lists"].map(String::from).into();
+    let reported = ["kubectl", "kubectl.exe", "kubectl-replace", "kubectl-1.34", "k9s", "sleeper", "nsclass-tests"];
+    for name in people.iter().chain(&silent).chain(&reported) {
+        let mut world = World::agreed_on(&[settings("info")]);
+        world.options.conflicts = Conflicts::KeepLive;
+        world.options.managers.people = ["dashboard", "oc", "on-both-lists", FLUX].map(String::from).into();
+        world.options.managers.ignored = ["kubectl-pipeline", "on-both-lists"].map(String::from).into();
 
-            world.put(&set_by(name, "debug"));
+        world.put(&set_by(name, "debug"));
 
-            let expected = if people.contains(name) { vec![settings("debug")] } else { documents };
-            assert_eq!(world.git.values().cloned().collect::<Vec<_>>(), expected, "{name}");
-            assert_eq!(world.conflicts(), "", "{name}");
-            assert_eq!(world.not_written.len(), usize::from(unknown.contains(name)), "{name}");
-        }
+        assert_eq!(world.git["settings"], settings(if people.contains(name) { "debug" } else { "info" }), "{name}");
+        assert_eq!(world.conflicts(), "", "{name}");
+        assert_eq!(world.not_written.len(), usize::from(reported.contains(name)), "{name}");
     }
 }
 
 #[test]
-fn f37_an_unknown_manager_is_reported_once_and_its_earlier_edits_are_not_written_later() {
+fn f37_a_scaling_counts_for_kubectl_oc_and_k9s_with_any_version() {
+    let clients = ["kubectl", "kubectl.exe", "kubectl1.34.3", "kubectl-v1.34.exe", "oc", "oc_4.15", "k9s", "k9s.exe"];
+    let others = ["kubectl-argo-rollouts", "ocean", "k9s-", "night-scaler"];
+    let deployment = |replicas: u8| object("Deployment", &json!({ "replicas": replicas }));
+    for name in clients.iter().chain(&others) {
+        let entry = json!({ "manager": name, "subresource": "scale", "fieldsV1": { "f:spec": { "f:replicas": {} } } });
+        let mut world = World::agreed_on(&[deployment(2)]);
+
+        world.put(&owned(deployment(5), &[entry]));
+
+        assert_eq!(world.git["web"], deployment(if clients.contains(name) { 5 } else { 2 }), "{name}");
+    }
+}
+
+#[test]
+fn f37_each_object_that_a_command_has_changed_is_named() {
+    let maps = |level: &str| (10..40).map(|number| map(&format!("m{number}"), &json!({ "level": level }))).collect();
+    let [documents, changed]: [Vec<Value>; 2] = ["info", "debug"].map(maps);
+    let applied = [manager("kubectl-client-side-apply", 1, &json!({ "f:data": { "f:level": {} } }))];
+    let mut world = World::new(&documents);
+
+    world.list_maps(&changed.into_iter().map(|live| owned(live, &applied)).collect::<Vec<_>>());
+
+    let said = world.not_written.concat();
+    assert!(documents.iter().all(|document| said.contains(&id(document).to_string())), "{said}");
+}
+
+#[test]
+fn f37_an_unknown_manager_is_reported_and_its_earlier_edits_are_not_written_later() {
     let mut world = World::agreed_on(&[settings("info")]);
-    world.put(&set_by("dashboard", "debug"));
     world.put(&set_by("dashboard", "trace"));
-    insta::assert_snapshot!(world.not_written.join("\n"), @r#"the field manager "dashboard" has written configmaps pay/settings, and is not known as a person, so its changes are not written to Git. If people use it, add it to spec.personManagers, and commit its earlier edits by hand. If it is a tool, add it to spec.ignoreManagers"#);
+    world.put(&set_by("dashboard", "trace"));
+    insta::assert_snapshot!(world.not_written.join("\n"), @r#"the field manager "dashboard" has changed configmaps pay/settings, and the change is not written to Git, because it is not known as a person. If people use it, add it to spec.personManagers, and commit its earlier edits by hand. If it is a tool, add it to spec.ignoreManagers"#);
 
     world.options.managers.people = vec!["dashboard".into()];
     world.list_maps(&[set_by("dashboard", "trace")]);
@@ -58,26 +92,13 @@ fn f37_an_unknown_manager_is_reported_once_and_its_earlier_edits_are_not_written
 }
 
 #[test]
-fn f37_a_manager_that_only_sets_what_is_never_written_is_not_reported() {
-    let mut live = set_by("kubectl-create", "info");
-    live["metadata"]["finalizers"] = json!(["example.com/backup"]);
-    let finalizer = manager("backup", 2, &json!({ "f:metadata": { "f:finalizers": { ".": {} } } }));
-    live["metadata"]["managedFields"].as_array_mut().unwrap().push(finalizer);
-    let mut world = World::agreed_on(&[settings("info")]);
-
-    world.put(&live);
-
-    assert_eq!(world.not_written, [""; 0]);
-}
-
-#[test]
 fn f37_what_admission_adds_to_a_list_during_the_write_of_another_manager_is_never_committed() {
     // `args` has no keys. Write-back tells tolerations apart by their key, but Kubernetes does not.
     for (field, own, added, edit) in [
         ("args", json!("--serve"), json!("--token=canary-token"), json!("--verbose")),
         ("tolerations", json!({ "key": "spot" }), json!({ "key": "canary-token" }), json!({ "key": "gpu" })),
     ] {
-        let owner = |second| manager("kubectl-create", second, &json!({ "f:spec": { format!("f:{field}"): {} } }));
+        let owner = |second| manager("kubectl-edit", second, &json!({ "f:spec": { format!("f:{field}"): {} } }));
         // The label comes in the same second as the object.
         let label_write = manager("kubectl-label", 1, &json!({ "f:metadata": { "f:labels": { "f:team": {} } } }));
         let labelled = |items: Value| {
@@ -127,33 +148,24 @@ fn f37_a_stored_state_without_the_writes_of_managers_loses_no_edit() {
 }
 
 #[test]
-fn f37_without_managed_fields_only_the_account_default_shows_no_person() {
-    for (name, is_written) in [("default", false), ("builder", true)] {
-        let account = |secrets: Option<Value>| {
-            let metadata = json!({ "name": name, "namespace": "pay" });
-            let mut account = json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata });
-            if let Some(secrets) = secrets {
-                account["imagePullSecrets"] = secrets;
-            }
-            account
-        };
-        let [bare, changed] = [None, Some(json!([{ "name": "registry" }]))].map(account);
-
-        for (documents, live) in [(vec![bare.clone()], &changed), (vec![changed.clone()], &bare), (vec![], &changed)] {
-            let mut world = World::agreed_on(&documents);
-            world.put(live);
-            world.put(live);
-
-            let expected = if is_written { Some(live) } else { documents.first() };
-            assert_eq!(world.git.get(name), expected);
-            assert_eq!(world.not_written.len(), usize::from(!is_written), "{:?}", world.not_written);
+fn f37_the_edit_of_an_object_without_managed_fields_is_reported_and_not_written() {
+    let empty = map("settings", &json!({}));
+    for (document, live) in [(&empty, &settings("info")), (&settings("info"), &empty)] {
+        let mut world = World::new(std::slice::from_ref(document));
+        for version in [document, live, live] {
+            world.put(&owned(version.clone(), &[]));
         }
+
+        assert_eq!(world.git["settings"], *document);
+        assert_eq!(world.not_written.len(), 1, "{:?}", world.not_written);
     }
 }
 
 #[test]
 fn f39_a_secret_that_a_tool_changes_twice_in_a_second_is_not_encrypted_again() {
-    for (name, is_written) in [("rotator", false), ("kube-controller-manager", false), ("kubectl-edit", true)] {
+    for (name, is_written) in
+        [("rotator", false), ("kube-controller-manager", false), ("kubectl", false), ("kubectl-edit", true)]
+    {
         let secret = |password: &str| {
             let mut secret = map("db", &json!({ "password": password }));
             secret["kind"] = json!("Secret");

@@ -137,12 +137,19 @@ fn f37_empty_values_and_null_are_written_and_removed() {
 }
 
 #[test]
-fn f37_a_null_in_place_of_an_appliers_structure_is_written() {
+fn f57_a_null_in_place_of_an_appliers_structure_is_a_removal() {
     let applied = [manager(FLUX, 1, &json!({"f:spec": {"f:probe": {}}}))];
-    let mut world = World::new(&[object("Release", &json!({"probe": {"on": true}}))]);
-    for probe in [json!({"on": true}), Value::Null] {
-        world.put(&owned(object("Release", &json!({"probe": probe})), &applied));
-        assert_eq!(world.git["web"]["spec"], json!({"probe": probe}));
+    let release = |probe: &Value| object("Release", &json!({"probe": probe}));
+    let probe = json!({"on": true});
+    for (conflicts, expected) in [(Conflicts::KeepGit, &probe), (Conflicts::KeepLive, &Value::Null)] {
+        let mut world = World::new(&[release(&probe)]);
+        world.options.conflicts = conflicts;
+        world.put(&owned(release(&probe), &applied));
+
+        world.put(&owned(release(&Value::Null), &applied));
+
+        assert_eq!(world.git["web"], release(expected));
+        assert_eq!(world.conflicts().is_empty(), expected.is_null());
     }
 }
 

@@ -1,24 +1,30 @@
-//! The law that Git does not change without a person's write or request, in random histories of one Deployment with
-//! tools, rollbacks and deletions. Every value is used once, and names its source.
+//! The law that Git does not change without a named change or a request, in random histories of one Deployment with
+//! tools, applies, rollbacks, removals and deletions. Every value is used once, and names its source.
 //!
-//! The one limit is a write that only removes fields. Kubernetes records nobody for it, so no tool here makes one.
+//! The one exception is a setting: `KeepLive` commits a write that only removes fields.
 
 use std::collections::BTreeSet;
 
-use nsclass_shared::api::Conflicts;
+use nsclass_shared::api::{Add, Conflicts};
 use proptest::{prelude::*, sample::Index, test_runner::TestRunner};
 use serde_json::Value;
 
 use super::{
-    cluster::{Client, FLUX, Fields, ROLLBACK, Workload, deployment, fields},
-    world::{World, list, with_request_to_prune},
+    cluster::{APPLY, Client, EDIT, FLUX, Fields, ROLLBACK, Workload, deployment, fields},
+    world::{World, list, with_request_to_add, with_request_to_prune},
 };
 use crate::change::batch::Work;
 
 const NAMES: [&str; 4] = ["image", "args", "A", "B"];
-const TOOLS: [Client; 3] = [Client::update("sleeper"), Client::update("Reloader"), Client::update("pipeline")];
-const UNKNOWN_APPLIER: Client = Client { name: "deployer", operation: "Apply" };
-const PERSON: Client = Client::update("kubectl-edit");
+const TOOLS: [Client; 4] =
+    [Client::update("sleeper"), Client::update("Reloader"), Client::update("pipeline"), Client::update("k9s")];
+const APPLIERS: [Client; 5] = [
+    FLUX,
+    Client { name: "deployer", operation: "Apply" },
+    Client { name: "kubectl", operation: "Apply" },
+    APPLY,
+    Client::update("kubectl-replace"),
+];
 
 const FIRST_COMMIT: &str = "image=git-1 args=git-args A=git-a replicas=2";
 /// A revision from before the target, with passwords that Git never had.
@@ -31,27 +37,34 @@ enum Event {
     /// An applier applies any commit so far, and creates the object if it is gone.
     Apply(Client, Index),
     ToolSets(Client, &'static str),
+    /// Anybody removes a value, and sets none.
+    Removal(&'static str),
     /// Admission adds a token to `args` during the write of a tool.
     AdmissionAdds,
     ScaleToOrFromZero,
     ToolDeletes,
+    /// Somebody rolls back to any revision so far.
+    Rollback(Index),
+    /// A commit deletes the document, and somebody makes a new object of its name by hand.
+    HandMakes,
     /// The operator stops, or starts and lists.
     StopOrStart,
-    PersonSets(&'static str),
-    /// A person rolls back to any revision so far.
-    Rollback(Index),
+    /// A person sets a value, and can remove another one in the same write.
+    PersonSets(&'static str, Option<&'static str>),
+    PersonAdds,
     PersonPrunes,
 }
 
 impl Event {
-    fn is_of_person(self) -> bool {
-        matches!(self, Self::PersonSets(_) | Self::Rollback(_) | Self::PersonPrunes)
+    fn is_named(self) -> bool {
+        matches!(self, Self::PersonSets(..) | Self::PersonAdds | Self::PersonPrunes)
     }
 }
 
 fn event() -> impl Strategy<Value = Event> {
     let name = || prop::sample::select(&NAMES[..]);
-    let applier = prop::sample::select(vec![FLUX, UNKNOWN_APPLIER]);
+    let applier = prop::sample::select(&APPLIERS[..]);
+    let removable = || prop::sample::select(&NAMES[1..]);
     prop_oneof![
         3 => (name(), prop::bool::weighted(0.8)).prop_map(|(name, is_set)| Event::Commit(name, is_set)),
         5 => (applier, any::<Index>()).prop_map(|(client, commit)| Event::Apply(client, commit)),
@@ -60,7 +73,10 @@ fn event() -> impl Strategy<Value = Event> {
         1 => Just(Event::ScaleToOrFromZero),
         1 => Just(Event::ToolDeletes),
         2 => Just(Event::StopOrStart),
-        4 => name().prop_map(Event::PersonSets),
+        2 => removable().prop_map(Event::Removal),
+        1 => Just(Event::HandMakes),
+        5 => (name(), prop::option::weighted(0.3, removable())).prop_map(|(set, removed)| Event::PersonSets(set, removed)),
+        2 => Just(Event::PersonAdds),
         3 => any::<Index>().prop_map(Event::Rollback),
         1 => Just(Event::PersonPrunes),
     ]
@@ -70,8 +86,10 @@ fn event() -> impl Strategy<Value = Event> {
 #[derive(Debug, Default)]
 struct Premises {
     edits_written: usize,
-    rollbacks_written: usize,
-    rollbacks_withheld: usize,
+    removals_written: usize,
+    removals_withheld: usize,
+    applies_reported: usize,
+    documents_added: usize,
     documents_removed: usize,
     documents_kept: usize,
 }
@@ -79,6 +97,7 @@ struct Premises {
 struct History<'p> {
     world: World,
     live: Option<Workload>,
+    asks_to_add: bool,
     asks_to_prune: bool,
     is_watched: bool,
     has_person_acted: bool,
@@ -86,11 +105,11 @@ struct History<'p> {
     commits: Vec<Fields>,
     /// Every state that was live.
     revisions: Vec<Fields>,
-    /// The values that a person has set live, or that a rollback may write.
+    /// The values that a person has set live, or has asked to add.
     wished: BTreeSet<String>,
     /// The values that the document has had.
     stated: BTreeSet<String>,
-    /// The fields that a person has removed live.
+    /// The fields whose removal may be written.
     removed: BTreeSet<String>,
     clock: i64,
     premises: &'p mut Premises,
@@ -102,7 +121,7 @@ fn fields_of(document: &Value) -> Fields {
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let env = container["env"].as_array().into_iter().flatten();
     let mut fields: Fields = env.map(|variable| (text(&variable["name"]), text(&variable["value"]))).collect();
-    fields.insert("replicas".into(), document["spec"]["replicas"].to_string());
+    fields.insert("replicas".into(), document["spec"]["replicas"].as_u64().unwrap_or(2).to_string());
     fields.insert("image".into(), text(&container["image"]).replace("web:", ""));
     if let Some(args) = container["args"].as_array() {
         fields.insert("args".into(), args.iter().map(text).collect::<Vec<_>>().join(","));
@@ -115,6 +134,7 @@ impl<'p> History<'p> {
         let first = fields(FIRST_COMMIT);
         let mut world = World::new(&[deployment(&first)]);
         world.options.conflicts = conflicts;
+        world.options.add = Add::default();
         world.options.managers.ignored = vec!["pipeline".into()];
         let mut live = Workload::default();
         live.replace(FLUX, &first);
@@ -123,6 +143,7 @@ impl<'p> History<'p> {
         Self {
             world,
             live: Some(live),
+            asks_to_add: false,
             asks_to_prune: false,
             is_watched: true,
             has_person_acted: false,
@@ -142,8 +163,16 @@ impl<'p> History<'p> {
 
     fn play(&mut self, event: Event) {
         self.clock += 100;
-        self.has_person_acted |= event.is_of_person();
+        self.has_person_acted |= event.is_named();
+        let names_before: Vec<_> = self.live.iter().flat_map(|live| live.values.keys().cloned()).collect();
         self.change(event);
+
+        self.asks_to_add &= self.live.is_some();
+        if let Some(live) = &self.live
+            && (event.is_named() || self.world.options.conflicts == Conflicts::KeepLive)
+        {
+            self.removed.extend(names_before.into_iter().filter(|name| !live.values.contains_key(name)));
+        }
         self.revisions.extend(self.live.as_ref().map(|live| live.values.clone()));
         if !self.is_watched {
             return;
@@ -152,7 +181,7 @@ impl<'p> History<'p> {
         let before = self.document();
         self.stated.extend(before.iter().flat_map(Fields::values).cloned());
         self.observe(matches!(event, Event::StopOrStart));
-        self.check(event, before.as_ref());
+        self.check(before.as_ref());
     }
 
     fn change(&mut self, event: Event) {
@@ -167,7 +196,7 @@ impl<'p> History<'p> {
                 self.world.restart();
             }
             (Event::Apply(client, commit), live) => {
-                let live = live.get_or_insert_with(Workload::default);
+                let live = live.get_or_insert_with(|| Workload::created_at(clock));
                 live.clock = clock;
                 live.replace(client, commit.get(&self.commits));
             }
@@ -181,20 +210,29 @@ impl<'p> History<'p> {
                 live.scale_unrecorded(if live.values["replicas"] == "0" { 3 } else { 0 });
             }
             (Event::ToolDeletes, _) => self.live = None,
-            (Event::PersonSets(name), Some(live)) => {
+            (Event::Removal(name), Some(live)) => live.remove(name),
+            (Event::HandMakes, live) => {
+                let live = live.insert(Workload::created_at(clock));
+                live.replace(Client::update("kubectl-create"), &fields(&format!("image=1 A=hand-{clock} replicas=2")));
+                self.asks_to_add = false;
+                self.world.git.clear();
+            }
+            (Event::PersonAdds, Some(_)) => self.asks_to_add = true,
+            (Event::PersonSets(name, removed), Some(live)) => {
+                if let Some(removed) = removed {
+                    live.remove(removed);
+                }
                 let mut value = format!("person-{clock}");
                 self.wished.insert(value.clone());
                 // An edit of a list keeps the other elements.
                 if name == "args" && self.is_watched && live.values.contains_key(name) {
                     value = format!("{},{value}", live.values[name]);
                 }
-                live.set(PERSON, name, &value);
+                live.set(EDIT, name, &value);
             }
             (Event::Rollback(revision), Some(live)) => {
                 let mut revision = revision.get(&self.revisions).clone();
                 revision.insert("replicas".into(), live.values["replicas"].clone());
-                self.removed.extend(live.values.keys().filter(|name| !revision.contains_key(*name)).cloned());
-                self.wished.insert(revision["image"].clone());
                 live.replace(ROLLBACK, &revision);
             }
             (Event::PersonPrunes, Some(live)) => {
@@ -222,6 +260,7 @@ impl<'p> History<'p> {
     fn observe(&mut self, is_listed: bool) {
         let sample = deployment(&self.commits[0]);
         let object = self.live.as_ref().map(Workload::object);
+        let object = if self.asks_to_add { object.as_ref().map(with_request_to_add) } else { object };
         match object {
             _ if is_listed => self.world.run(&Work::Resync(list(&sample, object.as_slice()))),
             Some(object) => self.world.put(&object),
@@ -230,26 +269,37 @@ impl<'p> History<'p> {
     }
 
     /// Checks what the operator has made of the document `before`.
-    fn check(&mut self, event: Event, before: Option<&Fields>) {
+    fn check(&mut self, before: Option<&Fields>) {
         let after = self.document();
-        assert!(self.has_person_acted || before == after.as_ref(), "Git has changed without a person");
+        let may_change = self.has_person_acted || !self.removed.is_empty();
+        assert!(may_change || before == after.as_ref(), "Git has changed without a named change or a request");
 
         let asks_to_prune = std::mem::take(&mut self.asks_to_prune);
         self.premises.documents_kept += self.world.not_pruned.drain(..).count();
+        self.premises.applies_reported += self.world.not_written.drain(..).count();
+        self.premises.removals_withheld += usize::from(self.world.conflicts().contains("was removed"));
         let (before, after) = match (before, &after) {
             (Some(before), Some(after)) => (before, after),
             (Some(_), None) => {
                 self.premises.documents_removed += 1;
                 return assert!(asks_to_prune, "the document is removed without a request");
             }
-            (None, _) => return assert_eq!(after, None, "the object of a tool has got a document"),
+            (None, Some(added)) => {
+                self.premises.documents_added += 1;
+                self.wished.extend(added.values().flat_map(|value| value.split(',')).map(str::to_owned));
+                return assert!(self.asks_to_add, "a document is added without a request");
+            }
+            (None, None) => return,
         };
 
         for name in before.keys().filter(|name| !after.contains_key(*name)) {
             assert!(self.removed.contains(name), "no person has removed {name}");
+            self.premises.removals_written += 1;
         }
         for (name, value) in after.iter().filter(|(name, value)| before.get(*name) != Some(value)) {
             assert_ne!(name, "replicas", "no person has scaled the object");
+            assert!(value.contains("person"), "{name} has changed, and no person has named it");
+            self.premises.edits_written += 1;
             let was_stated = |part| self.stated.iter().any(|stated| stated.split(',').any(|own| own == part));
             let was_committed =
                 |part| self.commits.iter().any(|commit| commit.get(name).is_some_and(|own| own == part));
@@ -260,21 +310,10 @@ impl<'p> History<'p> {
                 );
             }
         }
-
-        let is_written = before != after;
-        match event {
-            Event::PersonSets(_) => self.premises.edits_written += usize::from(is_written),
-            Event::Rollback(_) if self.world.conflicts().contains("it was rolled back") => {
-                self.premises.rollbacks_withheld += 1;
-                assert!(!is_written, "half of a rollback is written");
-            }
-            Event::Rollback(_) => self.premises.rollbacks_written += usize::from(is_written),
-            _ => {}
-        }
     }
 }
 
-/// Plays random histories, with or without the events of people.
+/// Plays random histories, with or without named changes and requests.
 fn play_histories(has_people: bool) -> Premises {
     let premises = std::cell::RefCell::new(Premises::default());
     let settings = prop::sample::select(vec![Conflicts::KeepGit, Conflicts::KeepLive]);
@@ -285,7 +324,7 @@ fn play_histories(has_people: bool) -> Premises {
         TestRunner::new(config).run(&(settings, prop::collection::vec(event(), 1..24)), |(conflicts, events)| {
             let mut premises = premises.borrow_mut();
             let mut history = History::new(conflicts, &mut premises);
-            for event in events.into_iter().filter(|event| has_people || !event.is_of_person()) {
+            for event in events.into_iter().filter(|event| has_people || !event.is_named()) {
                 history.play(event);
             }
             Ok(())
@@ -295,17 +334,17 @@ fn play_histories(has_people: bool) -> Premises {
 }
 
 #[test]
-fn f37_f50_without_a_persons_write_or_request_git_does_not_change() {
+fn f37_f50_f83_without_a_named_change_or_a_request_git_does_not_change() {
     let premises = play_histories(false);
 
-    assert!(premises.documents_kept > 0, "{premises:?}");
+    let counts = [premises.documents_kept, premises.removals_withheld, premises.applies_reported];
+    assert!(!counts.contains(&0), "{premises:?}");
 }
 
 #[test]
-fn f37_f50_f81_beside_tools_git_gets_only_what_people_have_set_or_requested() {
+fn f37_f50_f83_git_gets_only_what_people_have_named_or_requested() {
     let premises = play_histories(true);
 
-    let Premises { edits_written, rollbacks_written, rollbacks_withheld, documents_removed, documents_kept } = premises;
-    let counts = [edits_written, rollbacks_written, rollbacks_withheld, documents_removed, documents_kept];
-    assert!(!counts.contains(&0), "{premises:?}");
+    let Premises { edits_written, removals_written, documents_added, documents_removed, .. } = premises;
+    assert!(![edits_written, removals_written, documents_added, documents_removed].contains(&0), "{premises:?}");
 }

@@ -18,7 +18,12 @@ use nsclass_manifests::{
     scan::scan,
     source::MapSource,
 };
-use nsclass_shared::{class::exception::Exceptions, names::PRUNE_ANNOTATION, scope::Selector};
+use nsclass_shared::{
+    api::Add,
+    class::exception::Exceptions,
+    names::{ADD_ANNOTATION, PRUNE_ANNOTATION},
+    scope::Selector,
+};
 use serde_json::{Value, json};
 
 use crate::{
@@ -27,8 +32,9 @@ use crate::{
         Basis, Prune, Resync, Streamed, TargetKey, What,
         batch::{Author, Step, Work},
     },
-    merge::{Agreed, Inputs, Key, Options, Present, Records, decide, store::lines},
+    merge::{Agreed, Inputs, Key, Options, Origin, Present, Records, decide},
     spec::world::Selection,
+    store::lines,
 };
 
 pub(super) const FLUX: &str = "kustomize-controller";
@@ -56,6 +62,8 @@ pub(super) struct World {
     pub(super) autoscaled: Option<Vec<(String, String)>>,
     /// The kustomization of the folder, if it has one.
     pub(super) kustomization: Option<Value>,
+    /// The second of the last edit of an object that was given without `managedFields`.
+    clock: i64,
     kinds: KindTable,
 }
 
@@ -78,6 +86,12 @@ pub(super) fn with_request_to_prune(object: &Value) -> Value {
     object
 }
 
+pub(super) fn with_request_to_add(object: &Value) -> Value {
+    let mut object = object.clone();
+    object["metadata"]["annotations"][ADD_ANNOTATION] = json!("true");
+    object
+}
+
 /// An entry of `managedFields`.
 pub(super) fn manager(name: &str, second: i64, fields: &Value) -> Value {
     json!({"manager": name, "operation": "Apply", "time": jiff::Timestamp::from_second(second).unwrap(), "fieldsV1": fields})
@@ -97,14 +111,14 @@ pub(super) fn list(sample: &Value, objects: &[Value]) -> Resync {
 }
 
 impl World {
-    /// A folder with these documents, and no agreed state.
+    /// A folder with these documents, and no agreed state. Hand-made objects need no request.
     pub(super) fn new(documents: &[Value]) -> Self {
         let mut kinds = KindTable::builtin();
         kinds.insert_if_unknown("example.com", "Release", "releases", Scope::Namespaced);
         Self {
             git: documents.iter().map(|document| (id(document).name.to_string(), document.clone())).collect(),
             agreed: Agreed::default(),
-            options: Options::default(),
+            options: Options { add: Add::Always, ..Options::default() },
             prune: Prune::OnEvent,
             now: Instant::now(),
             refused: vec![],
@@ -116,6 +130,7 @@ impl World {
             basis: Basis { namespace_uid: Some("first".into()), selection: Selection(vec![Selector::default()]) },
             autoscaled: Some(vec![]),
             kustomization: None,
+            clock: 1,
             kinds,
         }
     }
@@ -174,6 +189,8 @@ impl World {
 
     /// Runs only this batch, so its deletions wait.
     pub(super) fn run_batch(&mut self, author: &Author, work: &Work, later: &[Work]) {
+        let work = &self.with_managers(work);
+        let later: Vec<_> = later.iter().map(|work| self.with_managers(work)).collect();
         self.fetch();
         let folder = self.folder();
         let key = Key::new(b"key");
@@ -181,7 +198,7 @@ impl World {
         let options = &self.options;
         let prune = self.prune;
         let now = self.now;
-        for work in [work].into_iter().chain(later) {
+        for work in [work].into_iter().chain(&later) {
             match work {
                 Work::Changes(steps) | Work::Deletions(steps) => steps.iter().for_each(|step| present.change(step)),
                 Work::Resync(list) => present.list(list),
@@ -217,6 +234,39 @@ impl World {
         self.refused.extend(prepared.refused.iter().map(|(id, refused)| format!("{id}: {}", refused.message)));
         let documents = after.tree().files().flat_map(|file| after.values(&file.path).unwrap());
         self.git = documents.map(|(_, document)| (id(&document).name.to_string(), document)).collect();
+    }
+
+    /// Makes each version without `managedFields` the result of a `kubectl edit` that can have set any field. An empty
+    /// list of managers stays empty.
+    fn with_managers(&mut self, work: &Work) -> Work {
+        let mut edited = |object: &Arc<Value>| {
+            let mut origin = Origin::attached(object);
+            if !origin.managers.is_empty() || object["metadata"]["managedFields"].is_array() {
+                return object.clone();
+            }
+            self.clock += 1;
+            let mut entry = manager("kubectl-edit", self.clock, &json!({}));
+            entry["apiVersion"] = json!("other");
+            origin.managers.push(serde_json::from_value(entry).unwrap());
+            let mut object = Value::clone(object);
+            object["metadata"]["managedFields"] = json!(origin).to_string().into();
+            Arc::new(object)
+        };
+
+        match work {
+            Work::Changes(steps) => {
+                let step = |step: &Step| match &step.what {
+                    What::Put(object) => Step { what: What::Put(edited(object)), ..step.clone() },
+                    _ => step.clone(),
+                };
+                Work::Changes(steps.iter().map(step).collect())
+            }
+            Work::Resync(list) => {
+                let objects = list.objects.iter().map(|(id, object)| (id.clone(), edited(object))).collect();
+                Work::Resync(Resync { objects, ..list.clone() })
+            }
+            Work::Deletions(steps) => Work::Deletions(steps.clone()),
+        }
     }
 
     pub(super) fn put(&mut self, object: &Value) {

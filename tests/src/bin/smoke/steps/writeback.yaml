@@ -1,4 +1,4 @@
-# A controller from the image for write-back, and what it writes.
+# A writer from the image for write-back, and what it writes.
 ---
 apiVersion: v1
 kind: Namespace
@@ -35,7 +35,7 @@ stringData: $CREDENTIALS
 ---
 apiVersion: v1
 kind: Secret
-metadata: { name: database, namespace: written, labels: { app: web } }
+metadata: { name: database, namespace: written, labels: { app: web }, annotations: { nsclass.io/add: "true" } }
 stringData: { password: sesame }
 ---
 apiVersion: v1
@@ -83,10 +83,10 @@ spec:
   hostNetwork: true
   securityContext: { runAsUser: 1000680000, runAsGroup: 0, seccompProfile: { type: RuntimeDefault } }
   containers:
-  - name: controller
+  - name: writeback
     image: $IMAGE
     imagePullPolicy: Never
-    command: [/nsclass-controller, --config=/etc/nsclass/nsclass.yaml, "--admin-address=127.0.0.1:0"]
+    command: [/nsclass-controller, --role=writeback, --config=/etc/nsclass/nsclass.yaml, "--admin-address=127.0.0.1:0"]
     securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
     volumeMounts:
     - { name: config, mountPath: /etc/nsclass }

@@ -36,7 +36,7 @@ use serde_json::json;
 use thiserror::Error;
 use tokio::sync::OnceCell;
 
-use super::{Key, Owner, Records, agreed::hides};
+use crate::merge::{Key, Owner, Records, hides};
 
 /// The label with a hash of the namespace and the name of the target. Only states with hidden places have it.
 const HIDDEN_LABEL: &str = "nsclass.io/hidden-places-of";

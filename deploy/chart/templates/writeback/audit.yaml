@@ -12,5 +12,5 @@ spec:
   {{- end }}
   ports:
   - { name: audit, port: {{ .Values.writeback.audit.port }}, targetPort: audit }
-  selector: {{- include "nsclass.selector" (list . (include "nsclass.writer" .)) | nindent 4 }}
+  selector: {{- include "nsclass.selector" (list . "writeback") | nindent 4 }}
 {{- end }}
