@@ -1,6 +1,6 @@
 {{- if .Values.writeback.enabled -}}
 {{- $name := printf "%s-writeback" (include "nsclass.clusterName" .) -}}
-# RBAC cannot tell agreed states from the revisions of classes, which the controller applies. It cannot limit `create` to a name either.
+# RBAC cannot tell agreed states from old revisions of classes, which the controller moves and applies. It cannot limit `create` to a name either.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
