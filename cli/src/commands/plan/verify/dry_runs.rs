@@ -14,7 +14,7 @@ use kube::{
     core::ApiResource,
 };
 use nsclass_reconcile::{
-    live::{object::LiveObject, role_binding::is_role_binding},
+    live::{data::removes_keys, object::LiveObject, role_binding::is_role_binding},
     namespace::is_read_whole,
     object::{Desired, Failure, ObjectRef, Refusal},
     request::{Cause, Outcome, Precondition, Step, api_error::Action},
@@ -297,7 +297,7 @@ impl Server {
             },
             Step::TryAdoption { object, manifest, exact } => Some(self.try_adoption(object, manifest, *exact).await),
             Step::Patch { object, patch, .. } => Some(self.patch(object, patch).await),
-            Step::Disown { object, patch, .. } if nsclass_reconcile::live::data::removes_keys(patch) => {
+            Step::Disown { object, patch, .. } if removes_keys(patch) => {
                 Some(self.patch(object, patch).await).filter(Outcome::refuses_content)
             }
             _ => None,
