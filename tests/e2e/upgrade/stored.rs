@@ -123,14 +123,17 @@ async fn upgrade(release: &Path) -> Result<Vec<Value>> {
 
     let clones = ScratchDir::new("nsclass-clones-")?;
     let config = read(&release.join("config.yaml"))?.replace(CLONES, &clones.path().to_string_lossy());
-    let operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
-    ensure_working(&cp, &operator, &origin).await?;
+    let operator =
+        Operator::start(&cp, OperatorOptions { config: config.clone(), ..OperatorOptions::default() }).await?;
+    let writer = Operator::start_writer(cp.kubeconfig("writer", &Identity::Admin)?, &config).await?;
+    ensure_working(&cp, [&operator, &writer], &origin).await?;
     ensure!(origin.files()? == files, "the folder has changed: {:?}", origin.files()?);
     // The status of a class follows its bindings a few seconds later.
     eventually("everything is as ready as before", async || ensure_as_ready(&before, &snapshot(&cp).await?)).await?;
     eventually("the revisions are moved", async || ensure_moved(&old_revisions, &snapshot(&cp).await?)).await?;
     ensure_undone_only_once(&cp, &before).await?;
     operator.program().terminate().await?;
+    writer.program().terminate().await?;
 
     let after = snapshot(&cp).await?;
     for (name, old) in &before {
@@ -197,6 +200,9 @@ fn ensure_as_ready(before: &BTreeMap<String, Value>, after: &BTreeMap<String, Va
         let unknown = json!("Unknown");
         let is_rolling = old["status"]["rollout"].is_object() && old["status"]["haltedBy"].is_null();
         let ready = condition(old, "Ready").map(|was| if is_rolling && was == "True" { &unknown } else { was });
+        // A rollback was a conflict in 0.14. Now it is the write of an applier, and stays out of Git as well.
+        let known = json!("True");
+        let ready = if old["status"].to_string().contains("it was rolled back") { Some(&known) } else { ready };
         ensure!(ready == condition(new, "Ready"), "Ready of {name} is wrong:\n{old}\n{new}");
     }
     Ok(())
@@ -218,8 +224,8 @@ fn add_retired_conditions(export: &mut Export) {
     }
 }
 
-/// Waits until the controller shows that it works with the stored objects: it repairs, commits and counts.
-async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin) -> Result<()> {
+/// Waits until the controller and the writer show that they work with the stored objects: they repair, commit and count.
+async fn ensure_working(cp: &ControlPlane, [operator, writer]: [&Operator; 2], origin: &Origin) -> Result<()> {
     let (maps, params) = (|namespace| Api::<ConfigMap>::namespaced(cp.admin(), namespace), PatchParams::default());
     // In the middle of a rollout, `waiting` can be repaired only from the stored revision.
     for namespace in ["steady", "canary", "waiting"] {
@@ -258,7 +264,7 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
         {
             ensure!(condition(&all[name], retired).is_none(), "{name} still has the condition {retired}");
         }
-        ensure!(operator.metric("nsclass_writeback_commits_total").await? >= 2.0, "the commits are not counted");
+        ensure!(writer.metric("nsclass_writeback_commits_total").await? >= 2.0, "the commits are not counted");
         ensure!(operator.metric("nsclass_licence_state{state=\"Valid\"}").await? > 0.0, "the licence is not valid");
         Ok(())
     })

@@ -73,15 +73,21 @@ pub(crate) async fn play(source: &Path, programs: &Path) -> Result<(String, Stri
     fs::create_dir(&clones)?;
     fs::write(&file, config.to_string())?;
     let (config, _) = run(&controller, ["--config", &file, "--print-config"])?;
-    let mut process = Command::new(&controller)
-        .args(["--config", &file, "--admin-address=127.0.0.1:0", "--log=warn"])
-        .env("KUBECONFIG", cp.kubeconfig("release", &Identity::Admin)?)
-        .kill_on_drop(true)
-        .spawn()?;
+    let kubeconfig = cp.kubeconfig("release", &Identity::Admin)?;
+    let start = |role: &str| {
+        Command::new(&controller)
+            .args(["--config", &file, "--admin-address=127.0.0.1:0", "--log=warn", "--role", role])
+            .env("KUBECONFIG", &kubeconfig)
+            .kill_on_drop(true)
+            .spawn()
+    };
+    let mut process = start("controller")?;
+    let mut writer = start("writeback")?;
 
     tokio::select! {
         changed = make_changes(&cp, &cli) => changed?,
         status = process.wait() => bail!("the controller has ended ({})", status?),
+        status = writer.wait() => bail!("the writer has ended ({})", status?),
     }
     let committed = eventually("the ConfigMap is in Git", async || {
         let files = origin.files()?;
@@ -91,6 +97,7 @@ pub(crate) async fn play(source: &Path, programs: &Path) -> Result<(String, Stri
     .await?;
     until(&cp, "GitTarget", "apps", is_ready).await?;
     process.kill().await?;
+    writer.kill().await?;
 
     let export = Export { time: Timestamp::now(), files: committed, objects: objects(&cp.admin()).await? };
     Ok((config.replace(&clones, CLONES), text(&export).replace(&repository, REPOSITORY)))
@@ -202,7 +209,7 @@ async fn roll_workload_back(cp: &ControlPlane) -> Result<()> {
     Api::<Deployment>::namespaced(cp.admin(), "steady").patch("shop", &as_kubectl, &rollback).await?;
 
     eventually("the rollback is in the agreed state", async || {
-        ensure!(json!(objects(&cp.admin()).await?).to_string().contains("unproven"));
+        ensure!(json!(objects(&cp.admin()).await?).to_string().contains(r#"\"words\""#));
         Ok(())
     })
     .await

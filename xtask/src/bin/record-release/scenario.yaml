@@ -53,7 +53,7 @@ spec: { url: "file:///REPOSITORY", commit: { window: 1s } }
 apiVersion: nsclass.io/v1alpha1
 kind: GitTarget
 metadata: { name: apps, namespace: steady }
-spec: { providerRef: { name: origin }, branch: main, path: apps, prune: Always, personManagers: [test-admin] }
+spec: { providerRef: { name: origin }, branch: main, path: apps, add: Always, prune: Always, personManagers: [test-admin] }
 ---
 apiVersion: nsclass.io/v1alpha1
 kind: WatchRule

@@ -4,7 +4,7 @@
 apiVersion: nsclass.io/v1alpha1
 kind: GitTarget
 metadata: { name: held, namespace: steady, annotations: {} }
-spec: { providerRef: { name: origin }, branch: main, path: held, prune: Always, personManagers: [test-admin] }
+spec: { providerRef: { name: origin }, branch: main, path: held, add: Always, prune: Always, personManagers: [test-admin] }
 ---
 apiVersion: nsclass.io/v1alpha1
 kind: WatchRule

@@ -12,7 +12,7 @@ spec:
 apiVersion: nsclass.io/v1alpha1
 kind: GitTarget
 metadata: { name: workloads, namespace: steady }
-spec: { providerRef: { name: origin }, branch: main, path: workloads, personManagers: [test-admin] }
+spec: { providerRef: { name: origin }, branch: main, path: workloads, add: Always, personManagers: [test-admin] }
 ---
 apiVersion: nsclass.io/v1alpha1
 kind: WatchRule
