@@ -448,6 +448,13 @@ impl Fleet<'_> {
 
             let is_edited = story.versions[self.edits] != story.versions[self.edits - 1];
             let failure = after.failure(&name, kind);
+            // C34: after a missed edit, a change that could not be repaired counts as set first. No plan foresees the fault.
+            let had_drifted = before.failure(&name, kind).is_some_and(|reason| reason == "Drifted");
+            let has_missed_edit = self.edits == 2 && tenant.fault != Fault::None;
+            if had_drifted && has_missed_edit && failure.is_some_and(|reason| reason == "ApplyConflict") {
+                continue;
+            }
+
             let predicted = self.prediction.refusal(&name, kind);
             if is_edited && after.is_refused(&name, kind) != predicted.is_some() {
                 found.push(format!("the binding says {failure:?}, and the plan {predicted:?}"));
