@@ -54,7 +54,7 @@ webhook:
 gate:
   mode: Strict
   publicKeys:
-  - txR6xFaweCZJrWzoxi4YP4cmP+pwZzgeYoWF8drPxy4=
+  - E5/S3tDLo6mFAsZ5zAhAIa/z5NsNHopj18rqr7P+gLg=
 usage:
   enabled: true
   intervalSeconds: 600

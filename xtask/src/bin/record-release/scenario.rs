@@ -115,7 +115,6 @@ async fn make_changes(cp: &ControlPlane, cli: &Path) -> Result<()> {
 
     serve_claims(cp).await?;
 
-    begin_paced_removal(cp).await?;
     until(cp, CLASS, "halted", is_ready).await?;
     begin_rollout(cp, "halted").await?;
     until(cp, CLASS, "halted", |status| status["haltedBy"].is_array()).await?;
@@ -141,7 +140,10 @@ async fn make_changes(cp: &ControlPlane, cli: &Path) -> Result<()> {
     adopt_equal_objects(cp).await?;
     use_timed_exception(cp).await?;
     leave_out_edits(cp).await?;
-    roll_workload_back(cp).await
+    roll_workload_back(cp).await?;
+
+    // This comes last, so that the fourth namespace still has most of its wait in the export.
+    begin_paced_removal(cp).await
 }
 
 async fn adopt_equal_objects(cp: &ControlPlane) -> Result<()> {
