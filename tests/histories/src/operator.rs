@@ -217,7 +217,7 @@ impl Operator {
         let (finalizer, outcome) = (pass.finalizer(false), pass.outcome(&kinds, &leader, self.now));
         if let Some(last) = outcome.revisions.last {
             let history = self.history.entry(name.to_owned()).or_default();
-            store_revision(history, last.object_name(name), &pass, &outcome.revisions, self.now);
+            store_revision(history, &last.object_name(name), &pass, &outcome.revisions, self.now);
             annotate(history, name, &outcome.revisions);
             if !self.revisions.get(name).is_some_and(|stored| stored.contains_key(&last)) {
                 let parts = parse_revision(&pass.specs().into_iter().collect());
@@ -317,13 +317,13 @@ impl Operator {
 /// Makes the revision with this name the latest one.
 fn store_revision(
     history: &mut Vec<Arc<NamespaceClassRevision>>,
-    name: String,
+    name: &str,
     pass: &ClassPass<'_>,
     kept: &KeptRevisions,
     now: Timestamp,
 ) {
     let number = history.last().map_or(1, |last| last.spec.number + 1);
-    let mut revision = NamespaceClassRevision::new(&name, RevisionSpec::default());
+    let mut revision = NamespaceClassRevision::new(name, RevisionSpec::default());
     match history.iter().position(|stored| stored.name_any() == name) {
         Some(place) if place + 1 == history.len() => return,
         Some(place) => {

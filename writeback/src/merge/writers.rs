@@ -100,8 +100,8 @@ impl<'a> Writers<'a> {
         let listed = &inputs.options.managers;
         let is_autoscaled = inputs.present.is_autoscaled(version.id, version.object);
         let entry = |manager: &'a Manager| {
-            let is_autoscaler = is_autoscaled == Some(true) && manager.subresource == "scale";
-            let role = if is_autoscaler { Role::Controller } else { listed.role(manager, origin) };
+            let may_be_autoscaler = is_autoscaled == Some(true) && manager.subresource == "scale";
+            let role = if may_be_autoscaler { Role::Controller } else { listed.role(manager, origin) };
             let last_write = manager.last_write(inputs.key);
             Entry { manager, role, last_write, is_new: manager.time.is_some() && !before.writes.contains(&last_write) }
         };

@@ -94,6 +94,7 @@ struct Premises {
     documents_kept: usize,
 }
 
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 struct History<'p> {
     world: World,
     live: Option<Workload>,

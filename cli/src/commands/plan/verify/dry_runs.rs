@@ -147,7 +147,7 @@ pub(crate) async fn ask(
         let labelled = next.labelled(relabelled.as_ref().unwrap_or(namespace));
         let is_shown = |object: &_| effects[&name].changes.iter().any(|change| change.is_of(object, namespace));
         let simulation = next.simulation(&labelled, cluster.bindings.get(&name)).with_blocked_repairs(is_shown);
-        (name, server.dry_runs(simulation).await)
+        (name, Box::pin(server.dry_runs(simulation)).await)
     };
 
     let mut pending = stream::iter(asked.iter().cloned().map(&dry_runs)).buffer_unordered(CHECKED_AT_ONCE);
