@@ -14,6 +14,9 @@ use super::{
 };
 use crate::merge::{key::Key, shape::PathStep, unseen::texts};
 
+/// Shorter parts of a word, such as `alpine` in a tag, are not hidden by themselves.
+const SHORTEST_PART: usize = 8;
+
 /// The words that appliers have put into the fields of one object, by place.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::merge) struct AppliedWords(BTreeMap<u64, Fingerprints>);
@@ -38,7 +41,8 @@ impl AppliedWords {
         self.0.retain(|place, known| {
             let [stated, live] = [&stated, &live].map(|side| side.get(place).map_or(&[][..], Vec::as_slice));
             if applied.contains(place) {
-                known.extend(live.iter().flat_map(|text| words(text)).map(|word| fingerprint(key, word)));
+                let applied_words = live.iter().flat_map(|text| words(text).chain(long_parts(text)));
+                known.extend(applied_words.map(|word| fingerprint(key, word)));
             }
             *known = &found_in(key, known, live) - &found_in(key, known, stated);
             // The longest words stay.
@@ -85,6 +89,11 @@ impl AppliedWords {
         }
         by_place
     }
+}
+
+/// The long runs of letters and digits, such as the password in `db_PASSWORD_prod`.
+fn long_parts(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|letter: char| !letter.is_alphanumeric()).filter(|part| part.len() >= SHORTEST_PART)
 }
 
 fn fingerprint(key: &Key, word: &str) -> (usize, u64) {

@@ -137,7 +137,11 @@ fn f57_a_removal_that_was_not_watched_is_a_conflict_also_beside_an_edit() {
 #[test]
 fn f63_the_words_of_another_applier_are_hidden_in_their_field_while_one_is_left() {
     for client in [TOOL, ROLLBACK] {
-        for (applied, edited) in [("serve,pw=abc", "serve,pw=abc,verbose"), ("serve,canary", "serve,-pcanary")] {
+        for (applied, edited) in [
+            ("serve,pw=abc", "serve,pw=abc,verbose"),
+            ("serve,canary", "serve,-pcanary"),
+            ("serve,db_s3cretpw_prod", "serve,db_s3cretpw_test"),
+        ] {
             let mut scene = Scene::new("image=1 args=serve", Conflicts::KeepLive);
             scene.write(client, &format!("image=1 args={applied}"));
             scene.restart();
