@@ -30,7 +30,7 @@ Example:
 
 Each namespace gets its class label and its keys in one write, which removes nothing. The command does not apply the \
 class. It skips a namespace in which the label or a key has another value, and one that has the class but lacks a key. \
-So an old file brings no old access back.
+A namespace that has lost both its class and its keys gets them again, so delete the file afterwards.
 
 Exit code 0: all namespaces have the label and the keys; 1: some were skipped; 2: an error.")]
 pub(crate) struct MoveIn {

@@ -405,7 +405,7 @@ fn report_changes(context: &Context, name: &str, pass: &Progress, report: &Repor
         tracing::warn!(namespace = name, note, "removed an entry from the inventory");
     }
     for entry in pass.expired_exceptions() {
-        let note = format!("the time of the exception {entry} is over, so the class manages its object again");
+        let note = format!("the time of the exception {entry} is over, so its object is no longer exempt");
         context.events.warn_of_namespace(name, "ExceptionEnded", &note);
     }
     for (object, why) in &report.kept_with_data {

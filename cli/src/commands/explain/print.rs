@@ -81,7 +81,7 @@ fn summary(explanation: &Explanation, ready_message: Option<&str>, out: &mut Out
         out.line(format!("{} {}", out.paint(Style::Bad, "!!"), one_line(halt)))?;
     }
     if let Some(at) = removal {
-        out.line(format!("The objects are removed at {at:.0}, except those with onDelete: Orphan"))?;
+        out.line(format!("The objects are removed at {at:.0}, except those that onDelete: Orphan keeps"))?;
     }
     Ok(())
 }

@@ -184,3 +184,37 @@ async fn c77_a_grant_that_its_class_has_dropped_goes_at_the_end_of_its_exception
     ensure!(!orphaned.get().await?.is_null(), "an orphan was deleted");
     Ok(())
 }
+
+#[tokio::test]
+async fn c77_a_namespace_without_a_class_reports_a_mistyped_end_of_its_grant() -> Result<()> {
+    let world = Stage::open("c77-left").await?;
+    let mut spec = items(&[item(GRANT, "vendor", json!({ "roleRef": role("view"), "subjects": groups(&["web"]) }))]);
+    spec["optOutDelay"] = json!("0s");
+    world.class("std", spec).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    world.ready("pay", "std").await?;
+    let vendor = Object(&world, "pay", GRANT, "vendor");
+    let ends_at =
+        async |end: &str| annotate(&world, json!({ EXCEPT_UNTIL: format!("RoleBinding/vendor={end}") })).await;
+
+    ends_at("2099-01-01T00:00:00Z").await?;
+    vendor.has(LOCK, Value::Null).await?;
+    world.leave("pay").await?;
+    eventually("the binding has no class", async || {
+        let binding = world.binding("pay").await?.context("no binding")?;
+        ensure!(binding.spec.class_name.is_empty(), "{binding:?}");
+        Ok(())
+    })
+    .await?;
+
+    ends_at("2099-01-01").await?;
+    says(&world.not_ready("pay", "RenderFailed").await?, &["its time cannot be read"])?;
+    ensure!(!vendor.get().await?.is_null(), "it was deleted before the end");
+
+    ends_at("2020-01-01T00:00:00Z").await?;
+    eventually("the grant and the binding are gone", async || {
+        ensure!(vendor.get().await?.is_null() && world.binding("pay").await?.is_none());
+        Ok(())
+    })
+    .await
+}

@@ -146,7 +146,10 @@ impl Layout<'_> {
             }
 
             let count = groups.iter().map(|group| group.namespaces.len()).sum();
-            let title = format!("NamespaceClass {}: {}", text(&groups[0].effect.class), namespaces(count));
+            let title = match groups[0].effect.class.as_str() {
+                "" => format!("Without a class: {}", namespaces(count)),
+                class => format!("NamespaceClass {}: {}", text(class), namespaces(count)),
+            };
             lines.push(format!("{}\n", self.heading(&title)));
 
             let mut list = ChangeList::new(self);

@@ -72,7 +72,7 @@ pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<()
 /// their exceptions (class.md C77).
 async fn keep_for_exceptions(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let Some(stored) = pass.progress.binding.as_deref() else { return Ok(()) };
-    let remainder = status::without_class(&pass.situation.observed, stored, pass.intent(), &pass.records);
+    let remainder = status::without_class(pass.situation, stored, pass.intent(), &pass.records);
     if remainder != *stored {
         store(pass, Step::WriteBinding(remainder.into())).await?;
         // The label can still name a deleted class, and the next pass reports that.

@@ -79,11 +79,12 @@ pub(crate) fn with_records(
 
 /// The binding of a namespace that has left its class, with nothing but the exceptions whose grants are yet to go.
 pub(crate) fn without_class(
-    observed: &Observed,
+    situation: &Situation,
     stored: &NamespaceClassBinding,
     intent: &Intent,
     records: &Records,
 ) -> NamespaceClassBinding {
+    let observed = &situation.observed;
     let mut binding = with_records(stored, intent, records);
     binding.spec.class_name.clear();
 
@@ -97,7 +98,10 @@ pub(crate) fn without_class(
     );
 
     let mut status = BindingStatus { observed_namespace_uid, exceptions, conditions, ..BindingStatus::default() };
-    set(&mut status, READY, Some(true), Reason::BindingRecorded.as_str(), message, observed.now);
+    match situation.exceptions.unreadable.first() {
+        Some(typo) => set(&mut status, READY, Some(false), Reason::RenderFailed.as_str(), typo.clone(), observed.now),
+        None => set(&mut status, READY, Some(true), Reason::BindingRecorded.as_str(), message, observed.now),
+    }
     note_scope(observed, &mut status);
     binding.status = Some(status);
     binding

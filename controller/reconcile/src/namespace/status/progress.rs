@@ -123,7 +123,7 @@ impl Progress {
 
     /// The exceptions whose time is over, and whose end this pass has recorded.
     pub fn expired_exceptions(&self) -> impl Iterator<Item = &String> {
-        self.expiring.iter().filter(|entry| self.binding.is_some() && !is_active(self.binding.as_deref(), entry))
+        self.expiring.iter().filter(|entry| !is_active(self.binding.as_deref(), entry))
     }
 
     /// When the next exception ends, so that another pass is due. A plan does not look that far, so this is not in the report.

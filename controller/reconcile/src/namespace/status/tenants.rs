@@ -26,7 +26,8 @@ impl Situation {
         let new_reason = reason(status)?;
         let was_failing =
             old_reason.is_some_and(is_failure) || before.is_some_and(|before| before.failing_since.is_some());
-        if new_reason == Reason::BindingRecorded && was_failing {
+        let has_class = !pass.binding()?.spec.class_name.is_empty();
+        if new_reason == Reason::BindingRecorded && was_failing && has_class {
             return Some((new_reason, "The namespace has everything that its class defines.".to_owned()));
         }
         if !is_failure(new_reason) || old_reason == Some(new_reason) {
