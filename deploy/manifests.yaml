@@ -2911,7 +2911,7 @@ rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-default'], verbs: [get, list, watch, patch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclassrevisions], verbs: [get, list, watch, create, patch, delete] }
-- { apiGroups: [apps], resources: [controllerrevisions], verbs: [get, list, watch, create, delete] }
+- { apiGroups: [apps], resources: [controllerrevisions], verbs: [get, list, watch, delete] }
 - { apiGroups: [''], resources: [secrets], verbs: [create] }
 - { apiGroups: [''], resources: [secrets], resourceNames: ['nsclass-webhook-ca', 'nsclass-webhook-tls'], verbs: [get, list, watch, update] }
 - { apiGroups: [''], resources: [configmaps], resourceNames: ['nsclass-webhook-configuration'], verbs: [get, list, watch] }

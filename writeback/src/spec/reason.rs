@@ -110,7 +110,7 @@ impl WritebackReason {
             Self::NotBuilt => "list the file in the kustomization, and set newFiles: Contextual for later objects",
             Self::Conflict => "apply the folder to keep what is in Git, or commit the live state",
             Self::StateUnavailable => {
-                "fix the cause in the message; the controller must be able to create ControllerRevisions and a Secret in its namespace"
+                "fix the cause in the message; in the operator's namespace, the writer must be able to create ControllerRevisions, and the controller a Secret"
             }
             Self::Stalled => "see the condition Ready",
         }

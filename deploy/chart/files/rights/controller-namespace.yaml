@@ -2,4 +2,4 @@
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-{{ .Values.instance }}'], verbs: [get, list, watch, patch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclassrevisions], verbs: [get, list, watch, create, patch, delete] }
-- { apiGroups: [apps], resources: [controllerrevisions], verbs: [get, list, watch, create, delete] }
+- { apiGroups: [apps], resources: [controllerrevisions], verbs: [get, list, watch, delete] }

@@ -194,8 +194,8 @@ impl Grant {
                 rule(LEASE_GROUP, &["leases"], &["create"]),
                 named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&lease]),
                 rule(GROUP, &["namespaceclassrevisions"], &["get", "list", "watch", "create", "patch", "delete"]),
-                // The agreed states of write-back, and the revisions that are yet to be moved (class.md C71).
-                rule("apps", &["controllerrevisions"], &["get", "list", "watch", "create", "delete"]),
+                // The revisions that are yet to be moved (class.md C71).
+                rule("apps", &["controllerrevisions"], &["get", "list", "watch", "delete"]),
             ],
             Self::ControllerCertificates => vec![
                 rule("", &["secrets"], &["create"]),

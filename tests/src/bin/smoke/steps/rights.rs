@@ -37,7 +37,7 @@ const NO_REQUEST: &str = "the authorizer checks it for other requests";
 const CONFLICT: &str = "after a conflict";
 const LEASE_DELETED: &str = "the chart creates it; used only after it was deleted";
 
-const EXCEPTIONS: [Exception; 23] = [
+const EXCEPTIONS: [Exception; 22] = [
     but("hooks", "delete", LEASES, NO_REQUEST),
     but("undo", "delete", LEASES, NO_REQUEST),
     but("undo", "patch", LEASES, "only if the instance is released"),
@@ -55,7 +55,6 @@ const EXCEPTIONS: [Exception; 23] = [
     at_times("controller", "get", REVISIONS, "for a class whose edits reach its namespaces in steps"),
     at_times("controller", "patch", REVISIONS, "when a class is as it was before"),
     at_times("controller", "delete", REVISIONS, "the eleventh revision of a class"),
-    at_times("controller", "create", OLD_REVISIONS, "for the agreed states of write-back"),
     at_times("controller", "get", OLD_REVISIONS, "for a revision that was not moved yet"),
     at_times("controller", "delete", OLD_REVISIONS, "a revision that an earlier version has stored"),
     at_times("hooks", "get", "namespaces", CONFLICT),
