@@ -135,7 +135,8 @@ async fn upgrade(release: &Path) -> Result<Vec<Value>> {
     operator.program().terminate().await?;
     writer.program().terminate().await?;
 
-    let after = snapshot(&cp).await?;
+    let mut after = snapshot(&cp).await?;
+    take_marks_of_dropped_grants(&mut after)?;
     for (name, old) in &before {
         // A deleted class goes as soon as its bindings have recorded the deletion.
         if old["metadata"]["deletionTimestamp"].is_string() {
@@ -159,6 +160,16 @@ async fn upgrade(release: &Path) -> Result<Vec<Value>> {
     let deletes = deletes.filter(|request| request.resource != "controllerrevisions.apps" || !is_moved(&request.name));
     ensure!(deletes.is_empty(), "{deletes:?}");
     Ok(before.into_values().chain(old_revisions.into_values()).collect())
+}
+
+/// The class of each timed grant in the exports has dropped it, and its exception now records that too (class.md C77).
+fn take_marks_of_dropped_grants(objects: &mut BTreeMap<String, Value>) -> Result<()> {
+    let lists = objects.values_mut().filter_map(|object| object.pointer_mut("/status/exceptions")?.as_array_mut());
+    for exception in lists.flatten().filter_map(Value::as_object_mut) {
+        let dropped = exception.remove("dropped");
+        ensure!(dropped.as_ref() == exception.get("endsGrant"), "dropped is {dropped:?} in {exception:?}");
+    }
+    Ok(())
 }
 
 fn is_revision_of_old_kind(object: &Value) -> bool {
