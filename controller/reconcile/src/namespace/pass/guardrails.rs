@@ -8,11 +8,12 @@ use nsclass_shared::{api::Adoption, class::rank::Rank, identity::GroupKind, reas
 
 use super::{
     Pass, Stop, apply,
+    label::is_enforced,
     look::{is_quota, read_one},
 };
 use crate::{
     inventory::exceptions::{names_object, released},
-    live::object::{LiveObject, Ownership},
+    live::object::Ownership,
     namespace::{access::first, input::observed::Waiting, pass::cluster::Cluster, record::rules::Obstacles},
     object::{Desired, Failure, ObjectRef},
 };
@@ -156,10 +157,4 @@ pub(super) async fn verify(pass: &mut Pass<'_, impl Cluster>) -> Result<bool, St
 pub(super) fn quotas<C>(pass: &Pass<'_, C>) -> Vec<ObjectRef> {
     let desired = pass.intent().rendering().into_iter().flat_map(|rendering| &rendering.desired);
     desired.filter(|object| is_quota(&object.identity)).map(Desired::reference).collect()
-}
-
-/// The API server takes the limits of a quota from its status, which the controller-manager writes.
-pub(super) fn is_enforced(quota: &LiveObject) -> bool {
-    let mut limits = quota.whole["spec"]["hard"].as_object().into_iter().flatten();
-    limits.all(|(resource, _)| !quota.whole["status"]["hard"][resource].is_null())
 }

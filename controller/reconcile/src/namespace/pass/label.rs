@@ -3,8 +3,8 @@
 //! A pass sends one request at a time, and a new quota gets its status a moment after its creation. So when the pass has
 //! applied the guardrails, it offers the rest of this work to its [`Cluster`](super::cluster::Cluster), and goes on.
 
-use super::guardrails::is_enforced;
 use crate::{
+    live::object::LiveObject,
     object::ObjectRef,
     request::{Outcome, Step},
 };
@@ -27,4 +27,10 @@ impl PendingLabel {
         }
         Some(send(Step::MarkProtected { uid: self.namespace_uid.clone(), protected: true }).await)
     }
+}
+
+/// The API server takes the limits of a quota from its status, which the controller-manager writes.
+pub(super) fn is_enforced(quota: &LiveObject) -> bool {
+    let mut limits = quota.whole["spec"]["hard"].as_object().into_iter().flatten();
+    limits.all(|(resource, _)| !quota.whole["status"]["hard"][resource].is_null())
 }
