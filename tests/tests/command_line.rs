@@ -54,6 +54,7 @@ const WITH_MANIFESTS: &[(&str, &str, i32, &str)] = &[
     ("folder put", "@/folder --dry-run --api-resources @/kinds", 0, "123e4567"),
     ("import kyverno", "", 0, "name: generated"),
     ("import namespaces", "-f @/classless.yaml", 1, "with a class label: payments"),
+    ("move-in", "-f @/keys.yaml", 1, "namespace none: it does not exist"),
     ("plan", "", 1, "ConfigMap settings is new"),
     ("rbac-check", "", 1, "configmaps"),
     ("render", "", 0, "123e4567"),
