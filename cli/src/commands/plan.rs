@@ -3,16 +3,24 @@
 //! It runs the code of the operator over the namespaces, the bindings and the classes, with and without the change.
 //!
 //! ```text
-//! read ──▶ a change ──▶ compare ──▶ findings ──▶ verify ──▶ report
+//! read ──▶ a change ──▶ compare ──▶ effects ──▶ verify, found ──▶ entries ──▶ verdict ──▶ report
 //! ```
+//!
+//! A check reads the effects, and returns [entries](entry). It never sees the list of the others, so it cannot undo them.
 //!
 //! This file has the flags and that flow. Its parts import nothing from it.
 
 mod change;
 mod compare;
+mod details;
+mod effects;
+mod entry;
 mod findings;
+mod found;
 mod read;
 mod report;
+mod summary;
+mod verdict;
 mod verify;
 
 use std::{path::PathBuf, process::ExitCode};
@@ -27,13 +35,12 @@ use crate::{
     preview::reader::{Operator, Reader},
     words,
 };
+use details::Details;
+use effects::{Effects, FromFiles};
+use entry::{Entry, FailOn, notes};
 use read::{Request, files::Files};
-use report::{
-    Report,
-    fail_on::{self, FailOn},
-    print,
-};
-use verify::dry_runs::Check;
+use report::{Report, json::Json, print};
+use verify::{cluster::Verified, dry_runs::Check};
 
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
@@ -154,42 +161,53 @@ impl Plan {
     }
 }
 
+/// The effects of a change, and what the checks say about them.
+struct Checked {
+    effects: Effects,
+    details: Details,
+    entries: Vec<Entry>,
+}
+
+impl Checked {
+    fn into_report(self, fail_on: &[FailOn]) -> Report {
+        let Self { effects, mut details, entries } = self;
+        details.blocked_items.sort_by(|a, b| a.class.cmp(&b.class));
+
+        let mut all = found::entries(&effects, &details);
+        all.extend(notes(effects.notes.clone()));
+        all.extend(entries);
+        Report { verdict: verdict::decide(&all, fail_on), effects, details, entries: all }
+    }
+}
+
 /// Prints the plan.
 pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     let request = command.request();
-    let mut report = if command.base.is_empty() {
+    let mut checked = if command.base.is_empty() {
         block_on(against_cluster(&request, command.check))?
     } else {
         from_files(&request)?
     };
     let paths = [command.base.as_slice(), &command.files].concat();
-    report.notes.extend(crate::input::notes_on_unread_files(&paths, command.recursion));
-    report.verdict = fail_on::verdict(&command.fail_on, &report);
+    checked.entries.extend(notes(crate::input::notes_on_unread_files(&paths, command.recursion)));
+    let report = checked.into_report(&command.fail_on);
 
     match command.output {
         Format::Text => out.line(print::readable(&report, false, command.all, out))?,
         Format::Markdown => out.line(print::readable(&report, true, command.all, &Output::stdout(Color::Never)))?,
-        Format::Json | Format::Yaml => out.data(&report)?,
+        Format::Json | Format::Yaml => out.data(&Json::of(&report))?,
     }
 
     if command.fail_on.is_empty() {
-        return Ok(ExitCode::from(u8::from(report.has_changes())));
+        return Ok(ExitCode::from(u8::from(report.effects.has_changes())));
     }
-    let mut fail = |why: &str, code: u8| {
-        out.flush_now()?;
-        out.complain(Style::Bad, "error", &format!("{} (--fail-on)", crate::escape::one_line(why)));
-        Ok(ExitCode::from(code))
-    };
-    if let Some(gap) = command.fail_on.iter().find_map(|what| what.gap(&report)) {
-        return fail(gap, 2);
-    }
-    match command.fail_on.iter().find_map(|what| what.found(&report)) {
-        Some(found) => fail(&format!("the plan has {found}"), 3),
-        None => Ok(ExitCode::SUCCESS),
-    }
+    let Some(failure) = &report.verdict.failure else { return Ok(ExitCode::SUCCESS) };
+    out.flush_now()?;
+    out.complain(Style::Bad, "error", &format!("{} (--fail-on)", crate::escape::one_line(&failure.message)));
+    Ok(ExitCode::from(failure.exit_code))
 }
 
-async fn against_cluster(request: &Request<'_>, check: Option<Check>) -> Result<Report> {
+async fn against_cluster(request: &Request<'_>, check: Option<Check>) -> Result<Checked> {
     let files = Files::read(request.files, request.recursion)?;
     if request.prune {
         files.require_a_class(request.files)?;
@@ -211,29 +229,39 @@ async fn against_cluster(request: &Request<'_>, check: Option<Check>) -> Result<
     gaps.extend(read::listed::left_out(&files, &input));
 
     // Only the comparison shows which kinds the operator would write.
-    let (mut report, next) = loop {
-        let (report, next) = compare::in_any_order(&input, &files)?;
-        if report.protection.needs.iter().all(|kind| input.listed_kinds.contains(kind)) {
-            break (report, next);
+    let (mut effects, next) = loop {
+        let (effects, next) = compare::in_any_order(&input, &files)?;
+        if effects.protection.needs.iter().all(|kind| input.listed_kinds.contains(kind)) {
+            break (effects, next);
         }
         drop(next);
-        gaps.extend(read::listed::add(&reader.client, &report.protection.needs, &files, &mut input).await);
+        gaps.extend(read::listed::add(&reader.client, &effects.protection.needs, &files, &mut input).await);
     };
 
-    verify::cluster::verify(&mut report, request, check, &server, &input, &files, &next).await?;
-    gaps.extend(verify::cluster::unreadable_inputs(&report, reader.settings_error.as_ref(), &input, &next));
-    report.add_gaps(gaps);
-    report.notes.append(&mut reader.notes);
-    Ok(report)
+    let Verified { groups, details, mut entries } =
+        verify::cluster::verify(&effects, request, check, &server, &input, &files, &next).await?;
+    if let Some(groups) = groups {
+        effects.groups = groups;
+    }
+    entries.extend(gaps);
+    entries.extend(verify::cluster::unreadable_inputs(&effects, reader.settings_error.as_ref(), &input, &next));
+    entries.extend(notes(reader.notes));
+    Ok(Checked { effects, details, entries })
 }
 
-fn from_files(request: &Request<'_>) -> Result<Report> {
+fn from_files(request: &Request<'_>) -> Result<Checked> {
     let base = read::base::read(request)?;
     base.sides.new.require_no_emptied_selector(&base.input.cluster.classes)?;
-    let (mut report, next) = compare::in_any_order(&base.input, &base.sides.new)?;
-    report.notes.extend(base.sides.new.notes_on_missing_values());
-    verify::files::verify(&mut report, request, &base, &next);
-    Ok(report)
+    let (mut effects, next) = compare::in_any_order(&base.input, &base.sides.new)?;
+    effects.from_files = Some(FromFiles {
+        namespaces: base.input.cluster.namespaces.len(),
+        removed_namespaces: base.removed_namespaces.clone(),
+        edits_namespaces: !base.input.edit.namespaces.is_empty(),
+    });
+
+    let (details, of_checks) = verify::files::verify(&effects, request, &base, &next);
+    let entries = notes(base.sides.new.notes_on_missing_values()).chain(of_checks).collect();
+    Ok(Checked { effects, details, entries })
 }
 
 #[cfg(test)]

@@ -30,12 +30,12 @@ use nsclass_shared::{
 
 use super::{
     change::{Cluster, Edit, Input, homes, in_parallel},
+    effects::Effects,
     findings::assumption::Assumption,
     read::{
         files::{Files, InvalidClasses},
         manifests,
     },
-    report::Report,
 };
 use crate::{
     output::progress,
@@ -48,19 +48,19 @@ use groups::Groups;
 use namespace::Comparison;
 
 /// What the change does, in whichever order it arrives. Also returns the classes after it.
-pub(super) fn in_any_order<'a>(input: &'a Input, files: &Files) -> Result<(Report, Classes<'a>)> {
+pub(super) fn in_any_order<'a>(input: &'a Input, files: &Files) -> Result<(Effects, Classes<'a>)> {
     let Input { cluster, edit, environment, removed_keys, existing, .. } = input;
     progress(&format!("comparing {} namespaces", cluster.namespaces.len()));
     let compared = compare(cluster, edit, environment, existing);
     progress("");
 
-    let (mut report, next) = compared.map_err(|error| files.locate(error))?;
-    report.wrong_orders = timing::wrong_orders(cluster, edit, environment, existing, &report, &next);
-    timing::on_resume(cluster, edit, environment, existing, &mut report);
-    report.skipped.clone_from(&files.skipped);
-    report.removed_keys.clone_from(removed_keys);
-    report.notes.extend(manifests::warning(removed_keys));
-    Ok((report, next))
+    let (mut effects, next) = compared.map_err(|error| files.locate(error))?;
+    effects.wrong_orders = timing::wrong_orders(cluster, edit, environment, existing, &effects, &next);
+    timing::on_resume(cluster, edit, environment, existing, &mut effects);
+    effects.skipped.clone_from(&files.skipped);
+    effects.removed_keys.clone_from(removed_keys);
+    effects.notes.extend(manifests::warning(removed_keys));
+    Ok((effects, next))
 }
 
 /// Finds the effect of the change in every namespace. Also returns the classes after it.
@@ -69,7 +69,7 @@ pub(super) fn compare<'a>(
     edit: &Edit,
     environment: &'a Environment,
     existing: &ExistingObjects,
-) -> Result<(Report, Classes<'a>)> {
+) -> Result<(Effects, Classes<'a>)> {
     compare_with(&Classes::new(&cluster.classes, environment), cluster, edit, environment, existing)
 }
 
@@ -80,7 +80,7 @@ fn compare_with<'a>(
     edit: &Edit,
     environment: &'a Environment,
     existing: &ExistingObjects,
-) -> Result<(Report, Classes<'a>)> {
+) -> Result<(Effects, Classes<'a>)> {
     let changed = edit.apply(&cluster.classes, environment)?;
     let meanwhile = now.just_changed_to(&changed);
     let next = now.changed_to(&changed);
@@ -101,10 +101,12 @@ fn compare_with<'a>(
     let count_bindings =
         |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
     let items = std::mem::take(&mut groups.items);
-    let mut report = groups.report(count_bindings, environment.settings.config.removals.pace_percent);
-    exceptions::compare(&mut report, cluster, edit, [now, &next]);
-    add_notes(&mut report, &canaries::Change { cluster, edit, environment, now, next: &next, items: &items });
-    Ok((report, next))
+    let mut effects = groups.into_effects(count_bindings, environment.settings.config.removals.pace_percent);
+    let (exceptions, needed_kinds) = exceptions::compare(cluster, edit, [now, &next]);
+    effects.exceptions = exceptions;
+    effects.protection.needs.extend(needed_kinds);
+    add_notes(&mut effects, &canaries::Change { cluster, edit, environment, now, next: &next, items: &items });
+    Ok((effects, next))
 }
 
 /// Fails if an edited class has errors, or if the edit labels a namespace that does not exist.
@@ -182,12 +184,12 @@ fn compare_namespaces(
 }
 
 /// Adds what concerns whole classes, claims and rollouts.
-fn add_notes(report: &mut Report, change: &canaries::Change<'_>) {
+fn add_notes(effects: &mut Effects, change: &canaries::Change<'_>) {
     let canaries::Change { cluster, edit, now, next, .. } = *change;
-    report.notes.extend(edit.changed.keys().flat_map(|class| next.warnings(class)));
-    if !report.emptied_lists.is_empty() || report.lost_roles().next().is_some() {
+    effects.notes.extend(edit.changed.keys().flat_map(|class| next.warnings(class)));
+    if !effects.emptied_lists.is_empty() || effects.lost_roles().next().is_some() {
         let namespaces = cluster.namespaces.iter().chain(edit.namespaces.values());
-        report.notes.extend(keys::lacking_everywhere(&edit.changed, next, namespaces));
+        effects.notes.extend(keys::lacking_everywhere(&edit.changed, next, namespaces));
     }
 
     let named_homes: BTreeSet<&String> =
@@ -198,19 +200,19 @@ fn add_notes(report: &mut Report, change: &canaries::Change<'_>) {
     let of_claims = cluster.namespaces.iter().filter(is_of_claims);
     let (before, after): (Vec<_>, Vec<_>) =
         of_claims.map(|namespace| (namespace.clone(), edit.relabel(namespace).unwrap_or(namespace.clone()))).unzip();
-    report.notes.extend(homes::notes((&before, now), (&after, next)));
-    report.expired = timing::ending([&before, &after], [now, next]);
+    effects.notes.extend(homes::notes((&before, now), (&after, next)));
+    effects.expired = timing::ending([&before, &after], [now, next]);
 
-    let classes: BTreeSet<&str> = report.groups.iter().map(|group| group.effect.class.as_str()).collect();
+    let classes: BTreeSet<&str> = effects.groups.iter().map(|group| group.effect.class.as_str()).collect();
     for class in &classes {
         let note =
             timing::still_suspended(class, [now, next]).or_else(|| steps::note(class, cluster, edit, [now, next]));
-        report.notes.extend(note);
+        effects.notes.extend(note);
     }
-    report.notes.extend(edit.changed.keys().filter_map(|class| timing::unfinished(&*next.catalog.get(class)?)));
+    effects.notes.extend(edit.changed.keys().filter_map(|class| timing::unfinished(&*next.catalog.get(class)?)));
 
     let edited_classes = edit.classes();
     for class in next.names.iter().filter(|class| next.has_part(class, &edited_classes)) {
-        report.notes.extend(change.notes(class));
+        effects.notes.extend(change.notes(class));
     }
 }

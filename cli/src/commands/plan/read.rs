@@ -15,6 +15,9 @@ use std::path::{Path, PathBuf};
 
 use crate::{input::Recursion, preview::reader::Operator};
 
+/// A note of nearly every plan from files. Markdown leaves it out, because it would teach reviewers to skip notes.
+pub(crate) const DEFAULT_SETTINGS: &str = "the operator's default settings are assumed; for yours, pass --config";
+
 /// What the user wants to have planned.
 pub(crate) struct Request<'a> {
     pub(crate) files: &'a [PathBuf],

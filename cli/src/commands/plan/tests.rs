@@ -16,11 +16,16 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::{
+    Checked,
     change::{Cluster, Edit},
     compare::{compare, timing},
+    details::Details,
+    effects::{Effects, Group},
+    entry::FailOn,
     findings::effect::Action,
-    report::{Group, Report, fail_on::FailOn, losses, print, summary},
-    verify::dry_runs,
+    report::{Report, json::Json, print},
+    summary,
+    verify::{dry_runs, protection},
 };
 use crate::{
     output::{Color, Output},
@@ -95,7 +100,7 @@ impl Cluster {
         }
     }
 
-    fn plan(&self, edit: &Edit) -> Report {
+    fn plan(&self, edit: &Edit) -> Effects {
         compare(self, edit, &environment(), &ExistingObjects::new()).unwrap().0
     }
 }
@@ -104,8 +109,27 @@ pub(super) fn edit(class: (String, DynamicObject)) -> Edit {
     Edit { changed: [class].into(), ..Edit::default() }
 }
 
-fn text(report: &Report) -> String {
-    print::readable(report, false, false, &Output::stdout(Color::Never))
+/// The report without the checks that need a cluster or files.
+fn report_of(effects: &Effects, fail_on: &[FailOn]) -> Report {
+    let entries = protection::gaps(&effects.protection);
+    Checked { effects: effects.clone(), details: Details::default(), entries }.into_report(fail_on)
+}
+
+fn text(effects: &Effects) -> String {
+    readable(effects, false, false)
+}
+
+fn readable(effects: &Effects, markdown: bool, all: bool) -> String {
+    print::readable(&report_of(effects, &[]), markdown, all, &Output::stdout(Color::Never))
+}
+
+/// The exit code and the message with which one value of `--fail-on` fails.
+fn failure(effects: &Effects, fail_on: FailOn) -> Option<(u8, String)> {
+    report_of(effects, &[fail_on]).verdict.failure.map(|failure| (failure.exit_code, failure.message))
+}
+
+fn losses(effects: &Effects) -> Value {
+    json!(Json::of(&report_of(effects, &[])))["losses"].clone()
 }
 
 fn team(port: u16, more: &[Value]) -> (String, DynamicObject) {
@@ -204,8 +228,8 @@ fn c86_a_text_that_keeps_its_value_is_no_change_and_only_changed_lines_list_valu
 #[test]
 fn c80_a_deleted_class_says_when_and_how_fast_its_objects_are_removed() {
     let cluster = Cluster::settled(&[team(53, &[])], teams(40));
-    let report = cluster.plan(&Edit { deleted: vec!["team".to_owned()], ..Edit::default() });
-    insta::assert_snapshot!(text(&report), @r"
+    let effects = cluster.plan(&Edit { deleted: vec!["team".to_owned()], ..Edit::default() });
+    insta::assert_snapshot!(text(&effects), @r"
     NamespaceClass team: 40 namespaces
 
     40 namespaces: ns-0, ns-1, ns-10 and 37 more; after 1m
@@ -340,8 +364,8 @@ fn c80_an_invalid_class_has_no_plan() {
 #[test]
 fn c80_markdown_has_the_differences_in_code_blocks() {
     let cluster = Cluster::settled(&[team(53, &[])], teams(1));
-    let report = cluster.plan(&edit(team(54, &[])));
-    insta::assert_snapshot!(print::readable(&report, true, false, &Output::stdout(Color::Never)), @r"
+    let effects = cluster.plan(&edit(team(54, &[])));
+    insta::assert_snapshot!(readable(&effects, true, false), @r"
     ### NamespaceClass team: 1 namespace
 
     1 namespace: ns-0
@@ -460,9 +484,10 @@ fn c91_existing_objects_are_taken_over_or_say_why_not() {
         edit((name, class))
     };
     let plan = |cluster: &Cluster, adoption: &str| {
-        let mut report = compare(cluster, &adopting(adoption), &environment(), &all()).unwrap().0;
-        report.adoption = Some(report.adoption());
-        text(&report)
+        let effects = compare(cluster, &adopting(adoption), &environment(), &all()).unwrap().0;
+        let details = Details { adoption: Some(effects.adoption()), ..Details::default() };
+        let finished = Checked { effects, details, entries: Vec::new() }.into_report(&[]);
+        print::readable(&finished, false, false, &Output::stdout(Color::Never))
     };
     insta::assert_snapshot!(plan(&cluster, "Adopt"), @r"
     NamespaceClass team: 4 namespaces
@@ -518,9 +543,9 @@ fn c80_a_plan_shows_the_earlier_revision_of_a_namespace_that_joins_during_a_roll
     };
     assert!(plan(team(53, &old), json!({ "steps": [1] })).catching_up.is_empty(), "there is no new revision");
     assert!(plan(team(54, &[]), Value::Null).catching_up.is_empty(), "there is no rollout");
-    let report = plan(team(54, &[]), json!({ "steps": [1] }));
-    assert_eq!(report.catching_up, ["joins"]);
-    insta::assert_snapshot!(text(&report).replace(&revision.unwrap().to_string(), "OLD"), @r"
+    let effects = plan(team(54, &[]), json!({ "steps": [1] }));
+    assert_eq!(effects.catching_up, ["joins"]);
+    insta::assert_snapshot!(text(&effects).replace(&revision.unwrap().to_string(), "OLD"), @r"
     NamespaceClass team: 3 namespaces
 
     2 namespaces: ns-0, ns-1
@@ -571,8 +596,8 @@ fn c39_c80_a_namespace_that_leaves_a_suspended_class_is_shown_as_suspended() {
     let mut cluster = Cluster::settled(&[team(53, &[]), other.clone()], teams(1));
     cluster.classes.get_mut("team").unwrap().annotations_mut().insert("nsclass.io/suspend".into(), "true".into());
     cluster.namespaces[0].labels_mut().insert("nsclass.io/name".into(), "other".into());
-    let report = cluster.plan(&edit(class("other", &json!({ "resources": [map("new", &json!({}))] }))));
-    assert_eq!((report.suspended, report.groups.len()), (vec!["ns-0".to_owned()], 0));
+    let effects = cluster.plan(&edit(class("other", &json!({ "resources": [map("new", &json!({}))] }))));
+    assert_eq!((effects.suspended, effects.groups.len()), (vec!["ns-0".to_owned()], 0));
 }
 
 mod assumptions;
@@ -585,11 +610,11 @@ mod namespaces;
 mod refusals;
 mod waiting;
 
-fn with_wrong_orders(cluster: &Cluster, edit: &Edit) -> Report {
+fn with_wrong_orders(cluster: &Cluster, edit: &Edit) -> Effects {
     let environment = environment();
-    let (mut report, next) = compare(cluster, edit, &environment, &ExistingObjects::new()).unwrap();
-    report.wrong_orders = timing::wrong_orders(cluster, edit, &environment, &ExistingObjects::new(), &report, &next);
-    report
+    let (mut effects, next) = compare(cluster, edit, &environment, &ExistingObjects::new()).unwrap();
+    effects.wrong_orders = timing::wrong_orders(cluster, edit, &environment, &ExistingObjects::new(), &effects, &next);
+    effects
 }
 
 #[test]
@@ -606,8 +631,8 @@ fn c80_an_item_that_moves_between_two_classes_is_a_removal_with_the_right_order(
         changed: [spec("base", &[], &["a", "moves"]), spec("app", &["base"], &["b"])].into(),
         ..Edit::default()
     };
-    let report = with_wrong_orders(&cluster, &edit);
-    insta::assert_snapshot!(text(&report), @r"
+    let effects = with_wrong_orders(&cluster, &edit);
+    insta::assert_snapshot!(text(&effects), @r"
     Removals: ConfigMap moves, if NamespaceClass app is applied first. First apply base, in a change of its own
 
     No namespace would change.
@@ -652,8 +677,8 @@ fn c80_an_item_that_moves_with_its_namespace_is_a_removal_with_the_right_order()
         namespaces: [("pay".to_owned(), pay("prod"))].into(),
         ..Edit::default()
     };
-    let report = with_wrong_orders(&cluster, &edit);
-    insta::assert_snapshot!(summary::other_removals(&report).collect::<Vec<_>>().join("\n"), @r"
+    let effects = with_wrong_orders(&cluster, &edit);
+    insta::assert_snapshot!(summary::other_removals(&effects).collect::<Vec<_>>().join("\n"), @r"
     ConfigMap moves, if NamespaceClass std is applied first. First apply prod, then the Namespaces, in a change of its own
     ConfigMap moves, if the Namespaces are applied first. First apply prod, in a change of its own
     ");
@@ -669,9 +694,9 @@ fn c80_a_renamed_class_is_a_removal_with_the_right_order() {
         namespaces: [("pay".to_owned(), pay("new"))].into(),
         ..edit(named("new"))
     };
-    let report = with_wrong_orders(&cluster, &edit);
+    let effects = with_wrong_orders(&cluster, &edit);
     assert_eq!(
-        summary::other_removals(&report).collect::<Vec<_>>(),
+        summary::other_removals(&effects).collect::<Vec<_>>(),
         [
             "ConfigMap moves, if NamespaceClass old is deleted first. First apply new, then the Namespaces, in a change of its own"
         ]
@@ -684,9 +709,9 @@ fn c80_what_is_deleted_when_a_suspension_ends_is_a_removal() {
     cluster.namespaces[0].annotations_mut().insert("nsclass.io/suspend".into(), "true".into());
     for (items, removed) in [(vec![], vec!["ConfigMap old"]), (vec![map("old", &json!({ "a": "b" }))], vec![])] {
         let edit = edit(team(53, &items));
-        let mut report = cluster.plan(&edit);
-        timing::on_resume(&cluster, &edit, &environment(), &ExistingObjects::new(), &mut report);
-        assert_eq!(report.removed_on_resume, removed);
+        let mut effects = cluster.plan(&edit);
+        timing::on_resume(&cluster, &edit, &environment(), &ExistingObjects::new(), &mut effects);
+        assert_eq!(effects.removed_on_resume, removed);
     }
 }
 
@@ -698,8 +723,8 @@ fn c80_a_ttl_for_a_permanent_namespace_is_a_removal() {
     let edit = Edit { namespaces: [("blue--db".to_owned(), expiring)].into(), ..Edit::default() };
     for created in [None, Some(Time(environment().now))] {
         permanent.metadata.creation_timestamp.clone_from(&created);
-        let report = Cluster::settled(&[], vec![permanent.clone()]).plan(&edit);
-        assert_eq!(report.expired.len(), usize::from(created.is_some()));
+        let effects = Cluster::settled(&[], vec![permanent.clone()]).plan(&edit);
+        assert_eq!(effects.expired.len(), usize::from(created.is_some()));
     }
 }
 
@@ -762,7 +787,7 @@ fn c66_c80_the_deletion_of_a_class_shows_the_move_to_another_one_that_selects_it
     };
     let cluster =
         Cluster::settled(&[selecting("first", "1"), selecting("second", "2")], vec![namespace("pay", &json!({}))]);
-    let report = cluster.plan(&Edit { deleted: vec!["first".into()], ..Edit::default() });
-    let effect = &report.groups[0].effect;
-    assert_eq!((&*effect.class, effect.changes[0].action, report.removals().len()), ("second", Action::Update, 0));
+    let effects = cluster.plan(&Edit { deleted: vec!["first".into()], ..Edit::default() });
+    let effect = &effects.groups[0].effect;
+    assert_eq!((&*effect.class, effect.changes[0].action, effects.removals().len()), ("second", Action::Update, 0));
 }

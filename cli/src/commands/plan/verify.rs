@@ -7,6 +7,7 @@ mod counts;
 pub(super) mod dry_runs;
 pub(super) mod files;
 mod new_rights;
+pub(super) mod protection;
 mod rights;
 mod takeover;
 mod unknown;

@@ -14,7 +14,7 @@ use serde_json::Value;
 use crate::{
     commands::plan::{
         change::{Cluster, Edit},
-        report::Report,
+        findings::exceptions::ExceptionFindings,
     },
     guardrails::{
         grant::{Grant, is_role},
@@ -26,7 +26,14 @@ use crate::{
 
 type Manifests = BTreeMap<ObjectIdentity, Arc<Value>>;
 
-pub(super) fn compare(report: &mut Report, cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2]) {
+/// Also returns the kinds whose live objects it needs.
+pub(super) fn compare(
+    cluster: &Cluster,
+    edit: &Edit,
+    [now, next]: [&Classes<'_>; 2],
+) -> (ExceptionFindings, BTreeSet<String>) {
+    let mut found = ExceptionFindings::default();
+    let mut needed_kinds = BTreeSet::new();
     for before in &cluster.namespaces {
         let relabelled = edit.relabel(before);
         let after = relabelled.as_ref().unwrap_or(before);
@@ -54,7 +61,7 @@ pub(super) fn compare(report: &mut Report, cluster: &Cluster, edit: &Edit, [now,
             let earlier = now.exceptions(before);
             for (object, manifest) in manifests(next, before) {
                 if !earlier.covers_object(&object) && differs(old.get(&object), Some(&manifest)) {
-                    note(&mut report.exceptions.too_late, object.readable());
+                    note(&mut found.too_late, object.readable());
                 }
             }
         }
@@ -63,18 +70,19 @@ pub(super) fn compare(report: &mut Report, cluster: &Cluster, edit: &Edit, [now,
         let had_class = class_of(&now.labelled(before)).is_some();
         let objects: BTreeSet<&ObjectIdentity> = old.keys().chain(new.keys()).collect();
         for object in objects.into_iter().filter(|object| had_class && differs(old.get(object), new.get(object))) {
-            note(&mut report.exceptions.not_reached, object.readable());
+            note(&mut found.not_reached, object.readable());
 
             let item = Item { object, old: old.get(object), new: new.get(object) };
             let taken = item.taken_away(item.old);
             if !taken.is_empty() {
-                report.protection.needs.insert(object.kind.clone());
+                needed_kinds.insert(object.kind.clone());
                 if let Some(words) = kept(&item, taken, cluster, edit) {
-                    note(&mut report.exceptions.kept_access, words);
+                    note(&mut found.kept_access, words);
                 }
             }
         }
     }
+    (found, needed_kinds)
 }
 
 /// What the class would give an excepted object, before and after the change.

@@ -7,6 +7,7 @@ use nsclass_shared::{scope::WatchedNamespace, text::first_few};
 
 use crate::commands::plan::{
     change::state::Write,
+    effects::{self, Effects, Group},
     findings::{
         access::{Access, LeftBehind, Orphan},
         effect::Effect,
@@ -14,7 +15,6 @@ use crate::commands::plan::{
         protection::Protection,
         workloads::Restrictions,
     },
-    report::{Group, Report},
 };
 
 /// All that there is to say about one namespace.
@@ -115,14 +115,14 @@ impl Groups {
         append(&mut self.other_instance, others.other_instance);
     }
 
-    /// The report. `bound` counts the namespaces with objects of a class, and `percent` is the pace of removals.
-    pub(crate) fn report(mut self, bound: impl Fn(&str) -> usize, percent: u8) -> Report {
+    /// `bound` counts the namespaces with objects of a class, and `percent` is the pace of removals.
+    pub(crate) fn into_effects(mut self, bound: impl Fn(&str) -> usize, percent: u8) -> Effects {
         let groups = self.effects.into_iter().map(|(effect, namespaces)| Group { namespaces, effect });
         let shifts = std::mem::take(&mut self.protection.roles).into_iter();
         let access = shifts.map(|(shift, names)| Access { shift, namespaces: Vec::from_iter(names) });
         let left_behind = self.orphans.into_iter().map(|(orphan, namespaces)| LeftBehind { orphan, namespaces });
         let notes = self.key_notes.iter().map(|(note, names)| format!("in {}, {note}", first_few(names, ", ")));
-        let mut report = Report {
+        let mut effects = Effects {
             groups: groups.collect(),
             access: access.collect(),
             left_behind: left_behind.collect(),
@@ -136,30 +136,30 @@ impl Groups {
             other_instance: self.other_instance,
             suspended: self.suspended,
             out_of_scope: self.out_of_scope,
-            ..Report::default()
+            ..Effects::default()
         };
-        report.sort();
+        effects::sort(&mut effects.groups);
 
-        let catching_up = report.groups.iter().filter(|group| group.effect.earlier_revision.is_some());
-        report.catching_up = catching_up.flat_map(|group| group.namespaces.clone()).collect();
-        report.catching_up.sort();
-        if !report.catching_up.is_empty() {
-            report.notes.push(format!(
+        let catching_up = effects.groups.iter().filter(|group| group.effect.earlier_revision.is_some());
+        effects.catching_up = catching_up.flat_map(|group| group.namespaces.clone()).collect();
+        effects.catching_up.sort();
+        if !effects.catching_up.is_empty() {
+            effects.notes.push(format!(
                 "an earlier revision is applied in {} until the rollout arrives there. To skip it, remove spec.rollout for \
                  this change",
-                first_few(&report.catching_up, ", ")
+                first_few(&effects.catching_up, ", ")
             ));
         }
 
-        report.notes.extend(pace_notes(&report.groups, bound, percent));
-        report.notes.extend(self.pending.into_iter().map(|(reason, namespaces)| {
+        effects.notes.extend(pace_notes(&effects.groups, bound, percent));
+        effects.notes.extend(self.pending.into_iter().map(|(reason, namespaces)| {
             format!(
                 "not up to date before this change ({reason}): {}. For the cause: nsclass explain {}",
                 first_few(&namespaces, ", "),
                 namespaces[0]
             )
         }));
-        report
+        effects
     }
 }
 

@@ -18,8 +18,8 @@ use super::{compare, compare_with, reach::Reach};
 use crate::{
     commands::plan::{
         change::{Cluster, Edit},
+        effects::Effects,
         findings::effect::{NAMESPACES, WrongOrder},
-        report::Report,
     },
     guardrails::grant::Grant,
     output::progress,
@@ -36,7 +36,7 @@ pub(crate) fn wrong_orders(
     edit: &Edit,
     environment: &Environment,
     existing: &ExistingObjects,
-    report: &Report,
+    effects: &Effects,
     next: &Classes<'_>,
 ) -> Vec<WrongOrder> {
     let now = next.with(&cluster.classes);
@@ -51,7 +51,7 @@ pub(crate) fn wrong_orders(
         relabelled.iter().filter_map(class_of).flat_map(|class| next.catalog.included_in(class)).collect();
     let edited_and_requested = &requested_classes & &edited_classes;
 
-    let whole = LazyCell::new(|| Losses::of(report));
+    let whole = LazyCell::new(|| Losses::of(effects));
     let check = |part: &str, first: Edit, after: Vec<String>| {
         if after.is_empty() {
             return None;
@@ -71,7 +71,7 @@ pub(crate) fn wrong_orders(
     };
 
     let mut orders = Vec::new();
-    let successors = successors(report);
+    let successors = successors(effects);
     for (done, class) in edited_classes.iter().enumerate() {
         progress(&format!("checking the order: class {} of {}", done + 1, edited_classes.len()));
         let mut others = reach.relatives(class);
@@ -95,8 +95,14 @@ pub(crate) fn wrong_orders(
     orders
 }
 
-/// What is lost if the edit `first` is stored before the parts `after`. `alone` is the report of only that edit.
-fn wrong_order(part: &str, first: &Edit, after: Vec<String>, alone: &Report, whole: &Losses<'_>) -> Option<WrongOrder> {
+/// What is lost if the edit `first` is stored before the parts `after`. `alone` has the effects of only that edit.
+fn wrong_order(
+    part: &str,
+    first: &Edit,
+    after: Vec<String>,
+    alone: &Effects,
+    whole: &Losses<'_>,
+) -> Option<WrongOrder> {
     let objects = whole.more_removals(alone);
     let roles = whole.more_lost_roles(alone);
     if objects.is_empty() && roles.is_empty() {
@@ -117,9 +123,9 @@ pub(crate) fn on_resume(
     edit: &Edit,
     environment: &Environment,
     existing: &ExistingObjects,
-    report: &mut Report,
+    effects: &mut Effects,
 ) {
-    if report.suspended.is_empty() {
+    if effects.suspended.is_empty() {
         return;
     }
 
@@ -133,35 +139,35 @@ pub(crate) fn on_resume(
     }
 
     if let Ok((resumed, _)) = compare(&cluster, &edit, environment, existing) {
-        let losses = Losses::of(report);
-        (report.removed_on_resume, report.lost_on_resume) =
+        let losses = Losses::of(effects);
+        (effects.removed_on_resume, effects.lost_on_resume) =
             (losses.more_removals(&resumed), losses.more_lost_roles(&resumed));
         // The files do not wait for a suspension, so what they take away meanwhile counts too.
-        report.protection.merge(resumed.protection);
-        report.restrictions.resume(resumed.restrictions, &report.suspended);
-        report.network_changes.resume(resumed.network_changes);
+        effects.protection.merge(resumed.protection);
+        effects.restrictions.resume(resumed.restrictions, &effects.suspended);
+        effects.network_changes.resume(resumed.network_changes);
     }
 }
 
-/// What a report takes away, each with its namespace.
+/// What a change takes away, each with its namespace.
 struct Losses<'a> {
     deletions: BTreeSet<(&'a str, &'a str)>,
     roles: BTreeSet<(&'a Grant, &'a str)>,
 }
 
 impl<'a> Losses<'a> {
-    fn of(report: &'a Report) -> Self {
-        Self { deletions: report.deletions(), roles: report.lost_roles().collect() }
+    fn of(effects: &'a Effects) -> Self {
+        Self { deletions: effects.deletions(), roles: effects.lost_roles().collect() }
     }
 
-    /// The objects that another change deletes in a namespace where this report keeps them.
-    fn more_removals(&self, other: &Report) -> Vec<String> {
+    /// The objects that another change deletes in a namespace where this change keeps them.
+    fn more_removals(&self, other: &Effects) -> Vec<String> {
         let more_deletions = other.deletions().into_iter().filter(|deletion| !self.deletions.contains(deletion));
         Vec::from_iter(more_deletions.map(|(object, _)| object.to_owned()).collect::<BTreeSet<_>>())
     }
 
-    /// The roles that another change takes away, each with the namespaces where this report keeps it.
-    fn more_lost_roles(&self, other: &Report) -> BTreeMap<Grant, Vec<String>> {
+    /// The roles that another change takes away, each with the namespaces where this change keeps it.
+    fn more_lost_roles(&self, other: &Effects) -> BTreeMap<Grant, Vec<String>> {
         let mut lost_roles: BTreeMap<Grant, Vec<String>> = BTreeMap::new();
         for (grant, namespace) in other.lost_roles().filter(|loss| !self.roles.contains(loss)) {
             lost_roles.entry(grant.clone()).or_default().push(namespace.to_owned());
@@ -171,9 +177,9 @@ impl<'a> Losses<'a> {
 }
 
 /// For each class, those to which its namespaces switch, also through selectors.
-fn successors(report: &Report) -> BTreeMap<&str, BTreeSet<String>> {
+fn successors(effects: &Effects) -> BTreeMap<&str, BTreeSet<String>> {
     let mut successors: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
-    for group in &report.groups {
+    for group in &effects.groups {
         if let Some(previous) = &group.effect.previous_class {
             successors.entry(previous).or_default().insert(group.effect.class.clone());
         }

@@ -28,7 +28,7 @@ pub(crate) struct Shift {
 }
 
 /// A shift, with the namespaces in which it happens. That of a plain `ClusterRoleBinding` has none.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct Access {
     #[serde(flatten)]
     pub(crate) shift: Shift,
@@ -44,7 +44,7 @@ pub(crate) struct Orphan {
 }
 
 /// An orphan, with the namespaces that have it.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct LeftBehind {
     #[serde(flatten)]
     pub(crate) orphan: Orphan,

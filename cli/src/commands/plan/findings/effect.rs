@@ -125,7 +125,7 @@ pub(crate) enum Action {
 pub(crate) const NAMESPACES: &str = "the Namespaces";
 
 /// Objects and roles that go and come back if one part of a change is applied before others.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct WrongOrder {
     /// A class, or [`NAMESPACES`].
     pub(crate) part: String,

@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::alike::places;
 
 /// Each finding has its namespaces.
-#[derive(Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ExceptionFindings {
     /// The objects that would be created or changed if the class were applied before their new exception.

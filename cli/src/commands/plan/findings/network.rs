@@ -24,7 +24,10 @@ use anyhow::Result;
 use kube::Client;
 use nsclass_shared::{scope::WatchedNamespace, text::first_few};
 
-use crate::guardrails::traffic::topology::Topology;
+use crate::{
+    commands::plan::entry::{Entry, FailOn},
+    guardrails::traffic::topology::Topology,
+};
 use changes::Changes;
 pub(crate) use changes::NetworkChanges;
 use finding::{Cause, Findings, Statement};
@@ -32,24 +35,24 @@ pub(crate) use finding::{Finding, lines};
 use read::Live;
 use transition::Transition;
 
-/// The result for a report.
+/// The result of the check.
 #[derive(Default)]
 pub(crate) struct Network {
     /// The worst first.
     pub(crate) findings: Vec<Finding>,
-    pub(crate) not_checked: Vec<String>,
+    pub(crate) not_checked: Vec<Entry>,
 }
 
 /// `listed` has all namespaces, if the plan has listed them already. `new_namespaces` do not exist yet.
 pub(crate) async fn check(
-    changes: NetworkChanges,
+    changes: &NetworkChanges,
     client: &Client,
     listed: Option<&[WatchedNamespace]>,
     new_namespaces: &BTreeSet<String>,
 ) -> Network {
     let is_needed = changes.concerns_others_than(new_namespaces);
     let live = if is_needed { Some(read::read(client, listed, new_namespaces).await) } else { None };
-    result(&changes, live, new_namespaces)
+    result(changes, live, new_namespaces)
 }
 
 /// The same without a cluster.
@@ -68,17 +71,18 @@ pub(crate) fn check_files(
 }
 
 fn result(changes: &NetworkChanges, live: Option<Result<Live>>, new_namespaces: &BTreeSet<String>) -> Network {
+    let gap = |words| Entry::not_checked(&[FailOn::Network, FailOn::Losses], words);
     let mut network = Network::default();
     for (cause, namespaces) in changes.gaps() {
         let existing = first_few(namespaces.difference(new_namespaces), ", ");
         if !existing.is_empty() {
-            network.not_checked.push(format!("the network is not checked in {existing}: {cause}"));
+            network.not_checked.push(gap(format!("the network is not checked in {existing}: {cause}")));
         }
     }
 
     match live {
         Some(Ok(live)) => network.findings = evaluate(&live, changes),
-        Some(Err(error)) => network.not_checked.push(format!("the network is not checked: {error:#}")),
+        Some(Err(error)) => network.not_checked.push(gap(format!("the network is not checked: {error:#}"))),
         None => {}
     }
     network

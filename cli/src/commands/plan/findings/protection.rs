@@ -31,7 +31,7 @@ const UNTIL_ROLLOUT: &str = ", until the rollout arrives";
 pub(crate) type Places<Finding> = BTreeMap<Finding, BTreeSet<String>>;
 
 /// Collects what the comparison of guardrails finds.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Protection {
     /// The levels of Pod Security that fall, in words.
     pub(crate) falls: Places<String>,

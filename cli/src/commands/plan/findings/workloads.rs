@@ -23,7 +23,14 @@ use super::{
     assumption::Assumption,
     protection::{Places, Protection},
 };
-use crate::{commands::plan::change::state::Write, guardrails::limits::is_limit, preview::simulation::Change};
+use crate::{
+    commands::plan::{
+        change::state::Write,
+        entry::{Entry, FailOn},
+    },
+    guardrails::limits::is_limit,
+    preview::simulation::Change,
+};
 use contents::Source;
 use finding::Checked;
 pub(crate) use finding::{Finding, lines, summary};
@@ -34,7 +41,7 @@ use pod_security::LevelChange;
 const VALUES_IN_A_SENTENCE: usize = 8;
 
 /// The parts of a change that can stop workloads.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Restrictions {
     /// A namespace has two of these if it gets an earlier revision first.
     limits: Vec<LimitChange>,
@@ -89,20 +96,21 @@ impl Restrictions {
     }
 }
 
-/// The result for a report.
+/// The result of the check.
 pub(crate) struct Workloads {
     /// The worst first.
     pub(crate) findings: Vec<Finding>,
-    pub(crate) not_checked: Vec<String>,
+    pub(crate) not_checked: Vec<Entry>,
 }
 
 /// `new_namespaces` do not exist yet, so they have no workloads.
 pub(crate) async fn check(
-    Restrictions { mut limits, mut levels, assumed }: Restrictions,
+    restrictions: &Restrictions,
     client: &Client,
     may_dry_run: bool,
     new_namespaces: &BTreeSet<String>,
 ) -> Workloads {
+    let Restrictions { mut limits, mut levels, assumed } = restrictions.clone();
     limits.retain(|change| !new_namespaces.contains(&change.namespace));
     levels.retain(|namespace, _| !new_namespaces.contains(namespace));
     let mut removals: BTreeMap<Option<String>, i32> = BTreeMap::new();
@@ -136,8 +144,10 @@ pub(crate) fn check_files(restrictions: &Restrictions, protection: &Protection, 
         }
     }
 
-    let gap =
-        |values: &[String]| format!("workloads are not checked {}; only the cluster has the pods", values.join("; "));
+    let gap = |values: &[String]| {
+        let words = format!("workloads are not checked {}; only the cluster has the pods", values.join("; "));
+        Entry::not_checked(&[FailOn::Workloads], words)
+    };
     Workloads { findings: Vec::new(), not_checked: values.chunks(VALUES_IN_A_SENTENCE).map(gap).collect() }
 }
 
@@ -145,7 +155,8 @@ fn result(mut checked: Checked) -> Workloads {
     checked.findings.sort();
     checked.findings.dedup();
     let gap = |(cause, names): (&String, &BTreeSet<String>)| {
-        format!("workloads are not checked in {}: {cause}", first_few(names, ", "))
+        let words = format!("workloads are not checked in {}: {cause}", first_few(names, ", "));
+        Entry::not_checked(&[FailOn::Workloads], words)
     };
     Workloads { findings: checked.findings, not_checked: checked.gaps.iter().map(gap).collect() }
 }

@@ -16,14 +16,14 @@ use super::{
 use crate::{
     commands::plan::{
         change::{Cluster, Edit},
-        report::fail_on::Gap,
+        entry::Entry,
     },
     guardrails::{Objects, object::is_placed},
     preview::classes::{Classes, Environment, class_of},
 };
 
 /// Prepares the cluster for the adoptions that can be compared, and returns a gap for the others.
-pub(super) fn add(base: &Files, cluster: &mut Cluster, edit: &Edit, environment: &Environment) -> Result<Vec<Gap>> {
+pub(super) fn add(base: &Files, cluster: &mut Cluster, edit: &Edit, environment: &Environment) -> Result<Vec<Entry>> {
     if base.plain.is_empty() {
         return Ok(Vec::new());
     }
@@ -53,7 +53,7 @@ fn unrecord(cluster: &mut Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2]) 
 
 /// An object whose Namespace is on neither side can be in any class. So an item of its kind and name that begins to
 /// adopt counts as an edit of it. The namespaces of the files show what that item makes.
-fn gaps(base: &Files, cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2]) -> Vec<Gap> {
+fn gaps(base: &Files, cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2]) -> Vec<Entry> {
     let mut candidates = without_a_namespace_manifest(base, cluster);
     if candidates.is_empty() {
         return Vec::new();

@@ -8,7 +8,7 @@ use super::{Request, adoption, keys, manifests, plain, rest, sides::Sides};
 use crate::{
     commands::plan::{
         change::{Edit, Input},
-        report::fail_on::Gap,
+        entry::Entry,
     },
     preview::existing::ExistingObjects,
 };
@@ -17,7 +17,7 @@ use crate::{
 pub(crate) struct Base {
     pub(crate) input: Input,
     pub(crate) sides: Sides,
-    pub(crate) gaps: Vec<Gap>,
+    pub(crate) gaps: Vec<Entry>,
     pub(crate) removed_namespaces: Vec<String>,
     /// A note about the classes that only the base has.
     pub(crate) pruned: Option<String>,

@@ -18,7 +18,7 @@ use super::{cluster::has_role_bindings, files::Files};
 use crate::{
     commands::plan::{
         change::Input,
-        report::fail_on::{FailOn, Gap},
+        entry::{Entry, FailOn, Gap},
     },
     guardrails::{
         Objects,
@@ -38,7 +38,7 @@ const KINDS: [(Topic, &str, &[&str]); 4] = [
 ];
 
 /// Reads what is needed to judge changes of these `kinds`, unless it was read before.
-pub(crate) async fn add(client: &Client, kinds: &BTreeSet<String>, files: &Files, input: &mut Input) -> Vec<Gap> {
+pub(crate) async fn add(client: &Client, kinds: &BTreeSet<String>, files: &Files, input: &mut Input) -> Vec<Entry> {
     let mut gaps = Vec::new();
     for (topic, group, together) in KINDS {
         if together.iter().all(|kind| !kinds.contains(*kind) || input.listed_kinds.contains(*kind)) {
@@ -54,18 +54,18 @@ pub(crate) async fn add(client: &Client, kinds: &BTreeSet<String>, files: &Files
                 Err(error) if kind == "ClusterRole" && needs_cluster_roles(files, input) => {
                     let names = first_few(files.cluster_roles(), ", ");
                     let cause = format!("the rules of ClusterRole {names} are not compared: {}", sentence(&error));
-                    gaps.push(Gap::new(FailOn::of(topic), cause));
+                    gaps.push(Entry::not_checked(FailOn::of(topic), cause));
                 }
                 Err(error) if pages::is_forbidden(&error) => forbidden.push(resource.plural),
                 Err(error) => {
                     let cause = format!("the {} cannot be listed: {}", resource.plural, sentence(&error));
-                    gaps.push(Gap::new(FailOn::of(topic), cause));
+                    gaps.push(Entry::not_checked(FailOn::of(topic), cause));
                 }
             }
         }
         if !forbidden.is_empty() {
             let what = format!("{} outside classes, because you may not list them", forbidden.join(", "));
-            gaps.push(Gap::left_out(FailOn::of(topic), what));
+            gaps.push(Entry::gap(Gap::LeftOut, FailOn::of(topic), what));
         }
     }
     input.listed_kinds.extend(kinds.iter().cloned());
@@ -73,7 +73,7 @@ pub(crate) async fn add(client: &Client, kinds: &BTreeSet<String>, files: &Files
 }
 
 /// Names the guardrails of the files that could not be looked up. Nothing says that they are edited.
-pub(crate) fn left_out(files: &Files, input: &Input) -> Vec<Gap> {
+pub(crate) fn left_out(files: &Files, input: &Input) -> Vec<Entry> {
     let mut gaps = Vec::new();
     for topic in [Topic::Access, Topic::Limits, Topic::Traffic] {
         let of_topic = files.plain.keys().filter(|object| Topic::of(object) == Some(topic));
@@ -84,7 +84,7 @@ pub(crate) fn left_out(files: &Files, input: &Input) -> Vec<Gap> {
         if !names.is_empty() {
             let or_plugin = if topic == Topic::Traffic { ", or is for a network plugin" } else { "" };
             let what = format!("{names}, because the manifest names no namespace{or_plugin}");
-            gaps.push(Gap::tolerated(FailOn::of(topic), what));
+            gaps.push(Entry::gap(Gap::Tolerated, FailOn::of(topic), what));
         }
     }
     gaps

@@ -14,7 +14,7 @@ use super::sides::Sides;
 use crate::{
     commands::plan::{
         change::{Cluster, Edit},
-        report::fail_on::{FailOn, Gap},
+        entry::{Entry, FailOn},
     },
     guardrails::{
         grant::{Grant, is_role},
@@ -38,15 +38,18 @@ impl Unchecked {
         self.0.entry((reason, checks)).or_default().push(format!("{} {place}{}", object.kind, object.name));
     }
 
-    pub(super) fn into_gaps(self, what: &str) -> Vec<Gap> {
+    pub(super) fn into_gaps(self, what: &str) -> Vec<Entry> {
         let gaps = self.0.into_iter().map(|((reason, checks), names)| {
-            Gap::new(&checks, format!("{what} of {} is not checked, because {reason}", first_few(names, ", ")))
+            Entry::not_checked(
+                &checks,
+                format!("{what} of {} is not checked, because {reason}", first_few(names, ", ")),
+            )
         });
         gaps.collect()
     }
 }
 
-pub(super) fn add(sides: &Sides, cluster: &mut Cluster, edit: &mut Edit) -> Vec<Gap> {
+pub(super) fn add(sides: &Sides, cluster: &mut Cluster, edit: &mut Edit) -> Vec<Entry> {
     // A namespace in which the base has objects is not new, although only the new side has its manifest.
     let inhabited: BTreeSet<String> = sides.base.plain.keys().filter_map(|object| object.namespace.clone()).collect();
     let named: BTreeSet<String> = cluster.namespaces.iter().map(ResourceExt::name_any).collect();

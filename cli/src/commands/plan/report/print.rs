@@ -8,11 +8,18 @@ use std::{
 
 use nsclass_shared::text::{counted, few, first_few};
 
-use super::{Adoption, Asked, DEFAULT_SETTINGS, Group, Outcome, Report, Verdict, summary, variants};
+use super::{Report, variants};
 use crate::{
-    commands::plan::findings::{
-        effect::{Change, EarlierRevision, Effect},
-        network, workloads,
+    commands::plan::{
+        details::Asked,
+        effects::{Adoption, Effects, Group},
+        findings::{
+            effect::{Change, EarlierRevision, Effect},
+            network, workloads,
+        },
+        read::DEFAULT_SETTINGS,
+        summary,
+        verdict::{CheckResult, Outcome},
     },
     escape,
     output::{Output, Style},
@@ -28,10 +35,10 @@ const MAX_MARKDOWN_BYTES: usize = 60_000;
 /// The report for people. In Markdown, differences are in code blocks. Unless it has `all`, a large one is shortened.
 pub(crate) fn readable(report: &Report, markdown: bool, all: bool, out: &Output) -> String {
     if all {
-        return with_groups(report, &report.groups, markdown, usize::MAX, out);
+        return with_groups(report, &report.effects.groups, markdown, usize::MAX, out);
     }
 
-    let groups = variants::joined(&report.groups);
+    let groups = variants::joined(&report.effects.groups);
     for most_groups in (0..=MAX_GROUPS).rev() {
         let text = with_groups(report, &groups, markdown, most_groups, out);
         if !markdown || text.len() <= MAX_MARKDOWN_BYTES {
@@ -54,11 +61,11 @@ fn with_groups(report: &Report, groups: &[Group], markdown: bool, most_groups: u
     let layout = Layout { markdown, text, out, most_entries, most_lines };
 
     let mut lines = Vec::from_iter(verdict(report, markdown, out));
-    if let Some(files) = &report.from_files {
+    if let Some(files) = &report.effects.from_files {
         lines.push(format!("This plan is from files, for {}. It has read no cluster.\n", namespaces(files.namespaces)));
     }
     if groups.len() > most_groups.min(MAX_GROUPS) {
-        lines.push(layout.section("Summary", &summary::by_object(report, text)));
+        lines.push(layout.section("Summary", &summary::by_object(&report.effects, text)));
     }
 
     lines.extend(layout.findings(report));
@@ -103,25 +110,25 @@ impl Layout<'_> {
     fn findings(&self, report: &Report) -> Vec<String> {
         let text = self.text;
         let mut sections = Vec::new();
-        if !report.workloads.is_empty() {
-            let findings = workloads::lines(&report.workloads);
-            let summary = (findings.len() > MAX_GROUPS).then(|| workloads::summary(&report.workloads));
+        if !report.details.workloads.is_empty() {
+            let findings = workloads::lines(&report.details.workloads);
+            let summary = (findings.len() > MAX_GROUPS).then(|| workloads::summary(&report.details.workloads));
             let entries: Vec<String> = summary.iter().chain(&findings).map(|line| text(line)).collect();
             sections.push(self.section("Workloads", &entries));
         }
 
-        if !report.network.is_empty() {
-            let findings = network::lines(&report.network, self.most_entries);
+        if !report.details.network.is_empty() {
+            let findings = network::lines(&report.details.network, self.most_entries);
             let entries: Vec<String> = findings.iter().map(|line| text(line)).collect();
             sections.push(self.section("Network", &entries));
         }
 
         for (title, entries) in [
-            ("Exceptions", report.exceptions.lines().map(|line| text(&line)).collect()),
-            ("Pod Security", summary::fallen_levels(report).map(|line| text(&line)).collect()),
-            ("Limits", summary::lost_limits(report).map(|line| text(&line)).collect()),
-            ("Access", summary::access(report, self.most_entries == usize::MAX, text)),
-            ("Permissions", summary::all_permissions(report, text)),
+            ("Exceptions", report.effects.exceptions.lines().map(|line| text(&line)).collect()),
+            ("Pod Security", summary::fallen_levels(&report.effects).map(|line| text(&line)).collect()),
+            ("Limits", summary::lost_limits(&report.effects).map(|line| text(&line)).collect()),
+            ("Access", summary::access(&report.effects, self.most_entries == usize::MAX, text)),
+            ("Permissions", summary::all_permissions(&report.effects, text)),
         ] {
             if !entries.is_empty() {
                 sections.push(self.section(title, &entries));
@@ -181,7 +188,7 @@ impl Layout<'_> {
     fn blocked_items(&self, report: &Report) -> Vec<String> {
         let text = self.text;
         let mut lines = Vec::new();
-        for items in report.blocked_items.chunk_by(|a, b| a.class == b.class) {
+        for items in report.details.blocked_items.chunk_by(|a, b| a.class == b.class) {
             let title = format!("NamespaceClass {}: items that cannot be applied", text(&items[0].class));
             lines.push(self.heading(&title));
             let problems: Vec<String> = items.iter().map(|item| item.message.clone()).collect();
@@ -213,7 +220,7 @@ impl Layout<'_> {
 /// One line for each value of `--fail-on` that does not pass, failures first, or one line for all. Then what
 /// a pass depends on. `None` without that flag.
 fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
-    let verdicts = &report.verdict;
+    let verdicts = &report.verdict.results;
     let text = if markdown { escape::markdown } else { escape::one_line };
     let line = |style, title: &str, words: &str| {
         if markdown {
@@ -227,7 +234,7 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
     let mut not_checked = String::new();
     let mut passed = Vec::new();
     let mut gaps = Vec::new();
-    for Verdict { check, outcome, .. } in verdicts {
+    for CheckResult { check, outcome, .. } in verdicts {
         match outcome {
             Outcome::Failed(cause) => lines += &line(Style::Bad, &format!("Failed ({check})"), cause),
             Outcome::NotChecked(cause) => {
@@ -240,8 +247,7 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
 
     lines += &not_checked;
     if lines.is_empty() && !passed.is_empty() {
-        let mut clauses: Vec<String> =
-            report.conditions_of_verdict().map(|condition| text(&condition.clause)).collect();
+        let mut clauses: Vec<String> = report.assumptions().map(|(clause, _)| text(clause)).collect();
         clauses.dedup();
         let clauses = first_few(clauses, ", and if ");
         lines = if clauses.is_empty() {
@@ -250,8 +256,8 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
             line(Style::Warning, &format!("Passed, if {clauses}"), &passed.join(", "))
         };
     }
-    for condition in report.conditions_of_verdict().filter(|condition| !gaps.contains(&&condition.words)) {
-        lines += &line(Style::Warning, "Note", &condition.words);
+    for (_, words) in report.assumptions().filter(|(_, words)| !gaps.contains(words)) {
+        lines += &line(Style::Warning, "Note", words);
     }
     for what in verdicts.iter().flat_map(|verdict| &verdict.not_compared).collect::<BTreeSet<_>>() {
         lines += &line(Style::Warning, "Not compared", what);
@@ -261,31 +267,35 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
 
 /// Whether the change does something besides writing the objects of classes.
 fn has_other_effects(report: &Report) -> bool {
-    !report.network.is_empty()
-        || !report.exceptions.is_empty()
-        || !report.workloads.is_empty()
-        || !report.permissions.is_empty()
-        || !report.access.is_empty()
-        || report.protection.has_losses()
-        || !report.protection.tightenings.is_empty()
-        || report.from_files.as_ref().is_some_and(|files| files.edits_namespaces)
+    !report.details.network.is_empty()
+        || !report.effects.exceptions.is_empty()
+        || !report.details.workloads.is_empty()
+        || !report.effects.protection.permissions.is_empty()
+        || !report.effects.access.is_empty()
+        || report.effects.protection.has_losses()
+        || !report.effects.protection.tightenings.is_empty()
+        || report.effects.from_files.as_ref().is_some_and(|files| files.edits_namespaces)
 }
 
 /// The lines after the groups: removals, what was left out, notes and totals.
 fn conclusion(report: &Report, layout: &Layout<'_>) -> Vec<String> {
     let Layout { markdown, text, out, most_entries, .. } = *layout;
     let mut lines = Vec::new();
-    let removals =
-        report.removals().into_iter().map(|(object, count)| format!("{} from {}", text(object), namespaces(count)));
+    let removals = report
+        .effects
+        .removals()
+        .into_iter()
+        .map(|(object, count)| format!("{} from {}", text(object), namespaces(count)));
     let removals = few(removals, most_entries, ", ");
     if !removals.is_empty() {
         lines.push(format!("{}: {removals}\n", out.paint(Style::Bad, "Removals")));
     }
     lines.extend(
-        summary::other_removals(report).map(|line| format!("{}: {}\n", out.paint(Style::Bad, "Removals"), text(&line))),
+        summary::other_removals(&report.effects)
+            .map(|line| format!("{}: {}\n", out.paint(Style::Bad, "Removals"), text(&line))),
     );
 
-    if let Some(Adoption { objects, namespaces, fields }) = &report.adoption {
+    if let Some(Adoption { objects, namespaces, fields }) = &report.details.adoption {
         let verb = if *objects == 1 { "is" } else { "are" };
         let change = if *fields == 1 { "field changes" } else { "fields change" };
         let objects = counted(*objects, "object");
@@ -293,41 +303,41 @@ fn conclusion(report: &Report, layout: &Layout<'_>) -> Vec<String> {
         lines.push(format!("{objects} in {namespaces} {verb} taken over, {fields} {change}\n"));
     }
 
-    lines.extend(left_out(report, text, most_entries));
-    if let Some(Asked { asked, .. }) = report.check.as_ref().filter(|check| !check.asked.is_empty()) {
+    lines.extend(left_out(&report.effects, text, most_entries));
+    if let Some(Asked { asked, .. }) = report.details.check.as_ref().filter(|check| !check.asked.is_empty()) {
         lines.push(format!("Asked the API server about {}, except for copies and deletions.\n", listed(asked)));
     }
 
-    let is_in_verdict = |note: &str| report.conditions_of_verdict().any(|condition| condition.words == note);
-    let is_left_out = |note: &str| is_in_verdict(note) || (markdown && note == DEFAULT_SETTINGS);
-    let notes = report.notes.iter().filter(|note| !is_left_out(note));
-    lines.extend(notes.map(|note| format!("{}: {}\n", out.paint(Style::Warning, "Note"), text(note))));
+    let in_verdict: HashSet<&str> = report.assumptions().map(|(_, words)| words.as_str()).collect();
+    let is_left_out = |note: &str| in_verdict.contains(note) || (markdown && note == DEFAULT_SETTINGS);
+    let notes = report.notes().into_iter().filter(|note| !is_left_out(note));
+    lines.extend(notes.map(|note| format!("{}: {}\n", out.paint(Style::Warning, "Note"), text(&note))));
     lines.push(last_line(report));
     lines
 }
 
 /// The namespaces and documents that the plan does not cover.
-fn left_out(report: &Report, text: fn(&str) -> String, most_entries: usize) -> Vec<String> {
+fn left_out(effects: &Effects, text: fn(&str) -> String, most_entries: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for (title, names) in [
-        ("Suspended, so not changed until resumed", &report.suspended),
-        ("Out of scope, so not changed", &report.out_of_scope),
+        ("Suspended, so not changed until resumed", &effects.suspended),
+        ("Out of scope, so not changed", &effects.out_of_scope),
     ] {
         if !names.is_empty() {
             lines.push(format!("{title}: {}\n", listed(names)));
         }
     }
-    for (instance, names) in &report.other_instance {
+    for (instance, names) in &effects.other_instance {
         lines.push(format!("Managed by the instance {}, so not planned: {}\n", text(instance), listed(names)));
     }
-    for (class, names) in &report.other_class {
+    for (class, names) in &effects.other_class {
         lines.push(format!("Selected by NamespaceClass {}, but with another class: {}\n", text(class), listed(names)));
     }
 
-    if !report.skipped.is_empty() {
+    if !effects.skipped.is_empty() {
         let kinds =
-            few(report.skipped.iter().map(|(kind, count)| format!("{count} {}", text(kind))), most_entries, ", ");
-        let count = counted(report.skipped.values().sum::<usize>(), "document");
+            few(effects.skipped.iter().map(|(kind, count)| format!("{count} {}", text(kind))), most_entries, ", ");
+        let count = counted(effects.skipped.values().sum::<usize>(), "document");
         lines.push(format!(
             "In no class, so compared only if they are policies, limits, roles or bindings: {count} ({kinds})\n"
         ));
@@ -336,16 +346,16 @@ fn left_out(report: &Report, text: fn(&str) -> String, most_entries: usize) -> V
 }
 
 fn last_line(report: &Report) -> String {
-    if report.has_changes() {
-        return summary::totals(report);
+    if report.effects.has_changes() {
+        return summary::totals(&report.effects);
     }
     if has_other_effects(report) {
         return "No object of a class would change.".to_owned();
     }
 
-    let of_which = match report.from_files {
+    let of_which = match report.effects.from_files {
         Some(_) => " of the files",
-        None if report.other_instance.is_empty() => "",
+        None if report.effects.other_instance.is_empty() => "",
         None => " of this instance",
     };
     format!("No namespace{of_which} would change.")

@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::Group;
 use crate::{
     alike::{self, PLACEHOLDER, rarest_first},
-    commands::plan::findings::effect::{Change, Effect},
+    commands::plan::{
+        effects::{Group, sort},
+        findings::effect::{Change, Effect},
+    },
 };
 
 /// The most fields that are listed below one difference.
@@ -41,7 +43,7 @@ pub(super) fn joined(groups: &[Group]) -> Vec<Group> {
     }
 
     let mut groups: Vec<Group> = joined.into_iter().map(|(effect, namespaces)| Group { namespaces, effect }).collect();
-    super::sort(&mut groups);
+    sort(&mut groups);
     groups
 }
 

@@ -23,8 +23,8 @@ fn cluster() -> Cluster {
     Cluster::settled(&[sized(5, 50)], namespaces)
 }
 
-fn notes(report: &Report) -> String {
-    report.notes.iter().filter(|note| !note.starts_with("a rollout delivers")).cloned().collect()
+fn notes(effects: &Effects) -> String {
+    effects.notes.iter().filter(|note| !note.starts_with("a rollout delivers")).cloned().collect()
 }
 
 #[test]
@@ -46,9 +46,9 @@ fn c80_an_item_that_changes_no_canary_is_named_also_beside_another_for_the_same_
 fn c70_c80_canaries_that_have_left_the_scope_make_the_rollout_wait() {
     let config = Config::parse("scope: { namespaces: [dev, live] }").unwrap();
     let environment = Environment { settings: config.settings().unwrap(), ..environment() };
-    let report = compare(&cluster(), &edit(sized(4, 50)), &environment, &ExistingObjects::new()).unwrap().0;
+    let effects = compare(&cluster(), &edit(sized(4, 50)), &environment, &ExistingObjects::new()).unwrap().0;
     assert_eq!(
-        notes(&report),
+        notes(&effects),
         "the rollout of NamespaceClass team will wait for a promotion, because its canaries have left the scope: first"
     );
 }
@@ -72,8 +72,8 @@ fn c80_a_plan_counts_the_namespaces_of_the_steps_that_would_happen() {
         let team = |value: &str| {
             class("team", &json!({ "rollout": rollout, "resources": [map("a", &json!({ "v": value }))] }))
         };
-        let report = Cluster::settled(&[team("1")], namespaces.clone()).plan(&edit(team("2")));
-        report.notes[0].replace("a rollout delivers the change of NamespaceClass team ", "")
+        let effects = Cluster::settled(&[team("1")], namespaces.clone()).plan(&edit(team("2")));
+        effects.notes[0].replace("a rollout delivers the change of NamespaceClass team ", "")
     };
     let rollouts = [
         json!({ "canary": named("canary"), "steps": [2, "10%", "50%"], "pause": "30m" }),

@@ -3,10 +3,7 @@
 use nsclass_shared::identity::ObjectIdentity;
 
 use super::*;
-use crate::{
-    commands::plan::report::{fail_on::FailOn, losses},
-    guardrails::object::identity,
-};
+use crate::guardrails::object::identity;
 
 const EXCEPT: &str = "nsclass.io/except";
 const UNTIL: &str = "nsclass.io/except-until";
@@ -41,9 +38,9 @@ fn c77_an_item_that_can_arrive_before_its_exception_is_blocked() {
     let excepting = vault(Some((EXCEPT, "RoleBinding/editors")));
     let is_blocked = |before: &WatchedNamespace, old: &[Value], new: &[Value]| {
         let edit = Edit { namespaces: [("vault".to_owned(), excepting.clone())].into(), ..edit(with(new)) };
-        let report = Cluster::settled(&[with(old)], vec![before.clone()]).plan(&edit);
-        assert_eq!(text(&report).contains("Apply the Namespaces first"), FailOn::Blocked.found(&report).is_some());
-        FailOn::Blocked.found(&report).is_some()
+        let effects = Cluster::settled(&[with(old)], vec![before.clone()]).plan(&edit);
+        assert_eq!(text(&effects).contains("Apply the Namespaces first"), failure(&effects, FailOn::Blocked).is_some());
+        failure(&effects, FailOn::Blocked).is_some()
     };
     let [without, staff, more] = [vec![about], vec![editors(&["staff"])], vec![editors(&["staff", "vendor"])]];
 
@@ -60,11 +57,10 @@ fn c77_access_that_an_exception_keeps_is_the_first_loss_if_the_live_object_has_i
             [teams(1), vec![vault(Some(annotation))]].concat(),
         );
         cluster.objects.extend([live(groups)]);
-        let mut report = cluster.plan(&edit(with(&[editors(&["staff"])])));
-        losses::sum_up(&mut report);
+        let effects = cluster.plan(&edit(with(&[editors(&["staff"])])));
         (
-            text(&report).contains("vault: the change does not reach RoleBinding editors"),
-            FailOn::Losses.found(&report).unwrap(),
+            text(&effects).contains("vault: the change does not reach RoleBinding editors"),
+            failure(&effects, FailOn::Losses).unwrap().1.replace("the plan has ", ""),
         )
     };
     let kept = "losses: vault: the exception RoleBinding editors keeps what the change takes away: ClusterRole edit of Group vendor";
@@ -90,8 +86,8 @@ fn c77_an_excepted_role_keeps_a_permission_also_through_a_wildcard() {
     live_role["metadata"]["namespace"] = json!("vault");
     cluster.objects.insert(identity(&live_role).unwrap(), live_role.into());
 
-    let report = cluster.plan(&edit(with(&[role(&["get"])])));
+    let effects = cluster.plan(&edit(with(&[role(&["get"])])));
 
-    let kept: Vec<&String> = report.exceptions.kept_access.keys().collect();
+    let kept: Vec<&String> = effects.exceptions.kept_access.keys().collect();
     assert_eq!(kept, ["the exception Role ops keeps what the change takes away: delete on secrets"]);
 }

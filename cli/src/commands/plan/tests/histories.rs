@@ -18,8 +18,8 @@ use crate::{
     commands::plan::{
         change::{Cluster, Edit},
         compare::{compare, reach::Reach},
+        effects::Effects,
         findings::effect::{Action, Change, Effect},
-        report::Report,
     },
     preview::{
         classes::Environment,
@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// What `nsclass plan` says about this spec, if it can read the objects that no class manages.
-fn plan(world: &World, name: &str, spec: &Spec) -> Report {
+fn plan(world: &World, name: &str, spec: &Spec) -> Effects {
     let operator = &world.operator;
     let environment = Environment {
         roles: KnownRoles(Some(BTreeSet::from(["view", "edit", "admin"].map(str::to_owned)).into())),
@@ -57,14 +57,14 @@ fn plan(world: &World, name: &str, spec: &Spec) -> Report {
     let mut changed = DynamicObject::new(name, &ApiResource::erase::<NamespaceClass>(&()));
     changed.data["spec"] = spec.manifest(name);
     let edit = Edit { changed: [(name.to_owned(), changed)].into(), ..Edit::default() };
-    let (report, next) = compare(&cluster, &edit, &environment, &existing).unwrap();
+    let (effects, next) = compare(&cluster, &edit, &environment, &existing).unwrap();
 
     // The check for wrong orders looks only at this part of the cluster.
     let reached = Reach::new(&cluster, &next.with(&cluster.classes), &next).of_class(name);
     let (in_reach, _) = compare(&reached, &edit, &environment, &existing).unwrap();
-    assert_eq!(in_reach.deletions(), report.deletions());
-    assert_eq!(in_reach.lost_roles().collect::<BTreeSet<_>>(), report.lost_roles().collect());
-    report
+    assert_eq!(in_reach.deletions(), effects.deletions());
+    assert_eq!(in_reach.lost_roles().collect::<BTreeSet<_>>(), effects.lost_roles().collect());
+    effects
 }
 
 /// What a plan says about the object of a thing.
@@ -164,8 +164,8 @@ fn check(world: &World, effect: &Effect, states: &[View], servers: [&Server; 2],
 }
 
 /// Plans an edit, lets it happen, and compares.
-fn plan_and_check(mut world: World, class: &'static str, spec: Spec, timing: Timing) -> Report {
-    let report = plan(&world, class, &spec);
+fn plan_and_check(mut world: World, class: &'static str, spec: Spec, timing: Timing) -> Effects {
+    let effects = plan(&world, class, &spec);
     let before = world.operator.clone();
     for name in NAMESPACES {
         world.take_trace(name);
@@ -181,11 +181,11 @@ fn plan_and_check(mut world: World, class: &'static str, spec: Spec, timing: Tim
         everywhere.extend(GUARDRAILS.into_iter().chain([Item::Map, Item::Crew]));
     }
     for (name, states) in NAMESPACES.into_iter().zip(&states) {
-        let group = report.groups.iter().find(|group| group.namespaces.iter().any(|namespace| namespace == name));
+        let group = effects.groups.iter().find(|group| group.namespaces.iter().any(|namespace| namespace == name));
         let effect = group.map(|group| group.effect.clone()).unwrap_or_default();
         check(&world, &effect, states, [&before.servers[name], &world.operator.servers[name]], &everywhere);
     }
-    report
+    effects
 }
 
 #[test]
@@ -215,9 +215,9 @@ fn c80_a_plan_shows_that_an_earlier_revision_takes_over_and_deletes_what_the_las
     for event in [Event::Delete("base"), Event::Label(NAMESPACES.to_vec(), CLASS, Some("two"))] {
         world.play(&event, Timing::default());
     }
-    let report = plan_and_check(world, "base", spec(&[Item::Quota]), Timing::default());
-    assert_eq!(planned(&report.groups[0].effect.changes, Item::Map), [Action::Release]);
-    assert_eq!(report.removals(), [("ConfigMap about", NAMESPACES.len())].into());
+    let effects = plan_and_check(world, "base", spec(&[Item::Quota]), Timing::default());
+    assert_eq!(planned(&effects.groups[0].effect.changes, Item::Map), [Action::Release]);
+    assert_eq!(effects.removals(), [("ConfigMap about", NAMESPACES.len())].into());
 }
 
 #[test]
@@ -225,8 +225,8 @@ fn c50_c80_a_plan_shows_first_grants_that_only_a_refusal_of_the_api_server_holds
     let spec = |items: &[Item]| Spec { items: items.to_vec(), ..Spec::default() };
     let world = World::new([spec(&[Item::Map]), spec(&[Item::Map]), spec(&[Item::Map])]);
     let refused = Spec { mistake: Some((Item::Policy, Mistake::Field)), ..spec(&[Item::Policy, Item::UserA]) };
-    let report = plan_and_check(world, "one", refused, Timing::default());
-    assert_eq!(planned(&report.groups[0].effect.changes, Item::UserA), [Action::Create]);
+    let effects = plan_and_check(world, "one", refused, Timing::default());
+    assert_eq!(planned(&effects.groups[0].effect.changes, Item::UserA), [Action::Create]);
 }
 
 #[test]
@@ -235,8 +235,8 @@ fn c50_c80_a_plan_shows_the_first_grants_that_come_when_a_refused_guardrail_is_c
     for items in [&[Item::Policy, Item::Grant][..], &[Item::Grant]] {
         let refused = Spec { mistake: Some((Item::Policy, Mistake::Field)), ..spec(&[Item::Policy, Item::Grant]) };
         let world = World::new([spec(&[Item::Map]), refused, spec(&[Item::Map])]);
-        let report = plan_and_check(world, "one", spec(items), Timing::default());
-        assert_eq!(planned(&report.groups[0].effect.changes, Item::Grant), [Action::Create]);
+        let effects = plan_and_check(world, "one", spec(items), Timing::default());
+        assert_eq!(planned(&effects.groups[0].effect.changes, Item::Grant), [Action::Create]);
     }
 }
 
@@ -248,7 +248,7 @@ fn c44_c80_a_plan_shows_that_a_restored_object_is_taken_over_when_its_typo_is_co
     for event in [Event::Write("one", spec(Some((Item::Policy, Mistake::Kind)))), restore] {
         world.play(&event, Timing::default());
     }
-    let report = plan_and_check(world, "one", spec(None), Timing::default());
-    let restored = report.groups.iter().find(|group| group.namespaces == ["n3"]).unwrap();
+    let effects = plan_and_check(world, "one", spec(None), Timing::default());
+    let restored = effects.groups.iter().find(|group| group.namespaces == ["n3"]).unwrap();
     assert_eq!(planned(&restored.effect.changes, Item::Policy), [Action::Adopt]);
 }

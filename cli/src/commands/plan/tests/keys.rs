@@ -23,9 +23,9 @@ fn c121_a_bad_value_blocks_its_namespace_and_is_named_once_with_its_key() {
         (json!({ "namespaceMetadata": { "labels": { POD_SECURITY_LABEL: label } } }), "baseline"),
     ] {
         let cluster = Cluster::settled(&[class("team", &spec)], vec![shop("size", good)]);
-        let report = cluster.plan(&set_key("size", "16GB"));
-        let said = text(&report);
-        assert!(report.groups[0].effect.is_blocked() && said.contains("the label var.nsclass.io/size"), "{said}");
+        let effects = cluster.plan(&set_key("size", "16GB"));
+        let said = text(&effects);
+        assert!(effects.groups[0].effect.is_blocked() && said.contains("the label var.nsclass.io/size"), "{said}");
         assert_eq!(said.matches("16GB").count(), 1, "{said}");
     }
 }

@@ -23,12 +23,11 @@ fn cluster() -> Cluster {
     cluster
 }
 
-fn summed_up(cluster: &Cluster, level: Option<&str>, groups: &[&str]) -> Report {
+fn summed_up(cluster: &Cluster, level: Option<&str>, groups: &[&str]) -> Effects {
     let edit = edit(guarded(level, groups));
-    let mut report = cluster.plan(&edit);
-    timing::on_resume(cluster, &edit, &environment(), &ExistingObjects::new(), &mut report);
-    losses::sum_up(&mut report);
-    report
+    let mut effects = cluster.plan(&edit);
+    timing::on_resume(cluster, &edit, &environment(), &ExistingObjects::new(), &mut effects);
+    effects
 }
 
 #[test]
@@ -50,20 +49,22 @@ fn c133_a_lower_level_and_a_lost_role_are_losses_and_their_opposites_are_not() {
 fn c133_a_suspension_only_delays_a_loss() {
     let mut cluster = cluster();
     cluster.namespaces[0].annotations_mut().insert(SUSPEND_ANNOTATION.to_owned(), "true".to_owned());
-    let report = summed_up(&cluster, Some("privileged"), &["devs"]);
+    let effects = summed_up(&cluster, Some("privileged"), &["devs"]);
     let expected = [
         "ns-0: the enforced level falls from baseline to privileged",
         "Group ops loses ClusterRole view in ns-0, when the suspension ends",
     ];
-    assert_eq!(report.losses, expected);
-    assert!(expected.iter().all(|line| text(&report).contains(line)), "{}", text(&report));
+    assert_eq!(losses(&effects), json!(expected));
+    assert!(expected.iter().all(|line| text(&effects).contains(line)), "{}", text(&effects));
 }
 
 #[test]
 fn c133_a_possible_loss_under_another_instance_is_not_checked() {
     let mut cluster = cluster();
     "blue".clone_into(&mut Arc::make_mut(cluster.bindings.get_mut("ns-0").unwrap()).spec.instance);
-    let has_gap = |level, groups: &[&str]| FailOn::Losses.gap(&summed_up(&cluster, Some(level), groups)).is_some();
+    let has_gap = |level, groups: &[&str]| {
+        matches!(failure(&summed_up(&cluster, Some(level), groups), FailOn::Losses), Some((2, _)))
+    };
     assert!(has_gap("baseline", &["devs"]));
     assert!(has_gap("privileged", &["devs", "ops"]));
     assert!(!has_gap("baseline", &["devs", "ops", "support"]));
@@ -74,19 +75,18 @@ fn c140_a_lost_limit_counts_under_a_suspension_and_is_not_checked_under_another_
     let limiting = |resource: &str| team(53, &[guardrail("ResourceQuota", "q", &json!({ "hard": { resource: "1" } }))]);
     let edit = edit(limiting("secrets"));
     let summed_up = |cluster: &Cluster| {
-        let mut report = cluster.plan(&edit);
-        timing::on_resume(cluster, &edit, &environment(), &ExistingObjects::new(), &mut report);
-        losses::sum_up(&mut report);
-        report
+        let mut effects = cluster.plan(&edit);
+        timing::on_resume(cluster, &edit, &environment(), &ExistingObjects::new(), &mut effects);
+        effects
     };
 
     let mut suspended = Cluster::settled(&[limiting("pods")], teams(1));
     let mut of_other_instance = suspended.clone();
     suspended.namespaces[0].annotations_mut().insert(SUSPEND_ANNOTATION.to_owned(), "true".to_owned());
-    assert_eq!(summed_up(&suspended).losses, ["ns-0: no quota limits pods any more"]);
+    assert_eq!(losses(&summed_up(&suspended)), json!(["ns-0: no quota limits pods any more"]));
 
     "blue".clone_into(&mut Arc::make_mut(of_other_instance.bindings.get_mut("ns-0").unwrap()).spec.instance);
-    assert!(FailOn::Losses.gap(&summed_up(&of_other_instance)).is_some());
+    assert!(matches!(failure(&summed_up(&of_other_instance), FailOn::Losses), Some((2, _))));
 }
 
 #[test]
@@ -111,9 +111,8 @@ fn c141_a_role_that_is_adopted_together_with_its_binding_is_compared() {
     }
 
     let adopting = edit(class("team", &json!({ "adoption": "Adopt", "resources": objects(&["get"]) })));
-    let mut report = compare(&Cluster::settled(&[], teams(1)), &adopting, &environment(), &existing).unwrap().0;
-    losses::sum_up(&mut report);
-    assert_eq!(report.losses, ["Group devs loses list on pods in ns-0, because Role dev changes"]);
+    let effects = compare(&Cluster::settled(&[], teams(1)), &adopting, &environment(), &existing).unwrap().0;
+    assert_eq!(losses(&effects), json!(["Group devs loses list on pods in ns-0, because Role dev changes"]));
 }
 
 #[test]
@@ -133,8 +132,9 @@ fn c133_a_binding_that_cannot_be_read_is_a_gap_only_for_an_edit_of_its_class() {
             listed_kinds: BTreeSet::new(),
         };
 
-        let (mut report, next) = compare(&input.cluster, &input.edit, &input.environment, &input.existing).unwrap();
-        report.add_gaps(unreadable_inputs(&report, None, &input, &next));
-        assert_eq!(FailOn::Losses.gap(&report).map(String::as_str), expected);
+        let (effects, next) = compare(&input.cluster, &input.edit, &input.environment, &input.existing).unwrap();
+        let gaps = unreadable_inputs(&effects, None, &input, &next);
+        let of_losses = gaps.iter().find(|gap| gap.checks.contains(&FailOn::Losses));
+        assert_eq!(of_losses.map(|gap| gap.words.as_str()), expected);
     }
 }

@@ -22,9 +22,9 @@ fn c86_a_subject_loses_only_a_role_that_no_other_binding_gives_it() {
         namespace
     };
     let cluster = Cluster::settled(&[class("team", &json!({ "resources": resources }))], vec![with("web,ops")]);
-    let report = cluster.plan(&Edit { namespaces: [("pay".to_owned(), with("api"))].into(), ..Edit::default() });
+    let effects = cluster.plan(&Edit { namespaces: [("pay".to_owned(), with("api"))].into(), ..Edit::default() });
     let access = "Access\n\n  Group api gains ClusterRole admin in pay\n  Group web loses ClusterRole admin in pay\n\n";
-    assert!(text(&report).starts_with(access), "{}", text(&report));
+    assert!(text(&effects).starts_with(access), "{}", text(&effects));
 }
 
 #[test]
@@ -51,20 +51,20 @@ fn c86_a_large_plan_begins_with_a_summary_and_fits_a_comment() {
     };
     let team =
         |text: &str| class("team", &json!({ "resources": (5..30).map(|team| item(team, text)).collect::<Vec<_>>() }));
-    let report = Cluster::settled(&[team(&"a".repeat(200))], namespaces).plan(&edit(team("b")));
-    let print = |markdown, all| print::readable(&report, markdown, all, &Output::stdout(Color::Never));
+    let effects = Cluster::settled(&[team(&"a".repeat(200))], namespaces).plan(&edit(team("b")));
+    let print = |markdown, all| readable(&effects, markdown, all);
     let short = print(false, false);
     assert!(short.starts_with("Summary\n\n  ConfigMap about changes in 30 namespaces ("), "{short}");
     assert!(short.contains("\n6 namespaces: ns-0") && short.contains("Not shown: 15 groups with 15 namespaces."));
     let markdown = print(true, false);
     assert!(markdown.len() < 65_536 && markdown.contains("```diff"));
     assert!(markdown.ends_with("Total for 30 namespaces: 30 objects to change."));
-    assert_eq!((print(true, true).matches("```diff").count(), report.groups.len()), (25, 25));
+    assert_eq!((print(true, true).matches("```diff").count(), effects.groups.len()), (25, 25));
     assert!(print(true, true).len() > 65_536, "the whole plan would fit too");
 }
 
 /// The plan of a change that moves the group `on-call` from the annotation of a namespace into its class.
-fn moved_group(rollout: &Value) -> Report {
+fn moved_group(rollout: &Value) -> Effects {
     let team = |more: &[Value]| {
         let subjects =
             [&[json!({ "nsclass.io/for-each": ADMINS, "kind": "Group", "name": "{{ .Item }}" })], more].concat();
@@ -88,16 +88,16 @@ fn moved_group(rollout: &Value) -> Report {
 
 #[test]
 fn c86_a_role_that_a_subject_loses_until_the_rollout_arrives_is_a_removal() {
-    let report = moved_group(&json!({ "steps": [1] }));
+    let effects = moved_group(&json!({ "steps": [1] }));
     let access = "Access\n\n  Group on-call loses ClusterRole admin in pay, until the rollout arrives\n\n";
-    assert!(text(&report).starts_with(access), "{}", text(&report));
+    assert!(text(&effects).starts_with(access), "{}", text(&effects));
     assert_eq!(
-        summary::other_removals(&report).collect::<Vec<_>>(),
+        summary::other_removals(&effects).collect::<Vec<_>>(),
         [
             "ClusterRole admin of Group on-call in pay, until the rollout arrives. Keep the old keys of the namespaces until the rollout has finished"
         ]
     );
-    assert_eq!(json!(report.access[0])["untilRollout"], true);
+    assert_eq!(json!(effects.access[0])["untilRollout"], true);
 }
 
 #[test]
@@ -136,10 +136,10 @@ fn c51_c86_a_role_binding_that_a_switch_leaves_behind_is_named_with_its_subjects
         class("team", &json!({ "resources": [outside] })),
         class("new", &json!({ "resources": [guardrail("ResourceQuota", "few", &json!({}))] })),
     ];
-    let report = Cluster::settled(&classes, teams(1))
+    let effects = Cluster::settled(&classes, teams(1))
         .plan(&Edit { labelled: Some(("ns-0".into(), "new".into())), ..Edit::default() });
     let access = "Access\n\n  Group vendor keeps ClusterRole admin in ns-0, through RoleBinding outside, which is no longer managed\n";
-    assert!(text(&report).starts_with(access), "{}", text(&report));
+    assert!(text(&effects).starts_with(access), "{}", text(&effects));
 }
 
 #[test]
@@ -175,9 +175,9 @@ fn c86_an_edit_is_shown_once_with_its_differing_values_the_rarest_first() {
     let metrics = map("metrics", &json!({ "owner": "{{ .Inputs.team }}", "port": "p{{ .Inputs.port }}", "same": "a" }));
 
     let cluster = Cluster::settled(&[team(std::slice::from_ref(&old))], teams_with_inputs());
-    let report = cluster.plan(&edit(team(&[old, metrics, viewers])));
-    assert_eq!(report.groups.len(), 30, "JSON keeps each group");
-    insta::assert_snapshot!(print::readable(&report, false, false, &Output::stdout(Color::Never)), @r"
+    let effects = cluster.plan(&edit(team(&[old, metrics, viewers])));
+    assert_eq!(effects.groups.len(), 30, "JSON keeps each group");
+    insta::assert_snapshot!(readable(&effects, false, false), @r"
     Access
 
       30 subjects gain ClusterRole view: Group t10-devs in ns-10; Group t11-devs in ns-11; Group t12-devs in ns-12; Group t13-devs in ns-13; Group t39-devs in ns-39 (and 25 more)
@@ -208,6 +208,6 @@ fn c86_an_edit_is_shown_once_with_its_differing_values_the_rarest_first() {
     Total for 30 namespaces: 60 objects to create.
     ");
 
-    let all = print::readable(&report, false, true, &Output::stdout(Color::Never));
+    let all = readable(&effects, false, true);
     assert_eq!((all.matches("port: p8080").count(), all.matches("-devs gains").count()), (29, 30));
 }

@@ -9,8 +9,8 @@ fn c80_a_limit_range_is_blocked_in_the_namespaces_whose_values_make_it_invalid()
     let cluster = Cluster::settled(&[class("team", &json!({}))], vec![with_cpu("large", "8"), with_cpu("small", "1")]);
     let limits = json!([{ "type": "Container", "default": { "cpu": "{{ .Inputs.cpu }}" }, "max": { "cpu": "4" } }]);
     let range = guardrail("LimitRange", "sizes", &json!({ "limits": limits }));
-    let report = cluster.plan(&edit(class("team", &json!({ "inputs": { "cpu": {} }, "resources": [range] }))));
-    let [large, small] = &report.groups[..] else { panic!("{report:?}") };
+    let effects = cluster.plan(&edit(class("team", &json!({ "inputs": { "cpu": {} }, "resources": [range] }))));
+    let [large, small] = &effects.groups[..] else { panic!("{effects:?}") };
     assert!(large.effect.problems[0].contains("default.cpu (8) is greater than max.cpu (4)"), "{large:?}");
     assert!(large.effect.changes.is_empty(), "workloads must be judged without the LimitRange");
     assert!(!small.effect.is_blocked());

@@ -7,10 +7,10 @@ fn c80_a_removal_that_an_absent_kind_holds_back_is_named() {
     let absent = json!({ "apiVersion": "example.com/v1", "kind": "Absent", "metadata": { "name": "a" } });
     let cluster =
         Cluster::settled(&[team(53, &[absent.clone(), map("of-{{ .Namespace.Name }}", &json!({}))])], teams(2));
-    let report = cluster.plan(&edit(team(53, &[absent])));
+    let effects = cluster.plan(&edit(team(53, &[absent])));
     let kept = "ConfigMap of-{{ .Namespace.Name }} leaves its class in 2 namespaces (ns-0, ns-1), but is kept for now, because it may be \
                 replaced by an item of an unknown kind";
-    assert_eq!(summary::other_removals(&report).collect::<Vec<_>>(), [kept]);
+    assert_eq!(summary::other_removals(&effects).collect::<Vec<_>>(), [kept]);
 }
 
 #[test]

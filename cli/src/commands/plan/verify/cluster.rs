@@ -13,65 +13,103 @@ use nsclass_shared::identity::ObjectIdentity;
 use super::{
     counts,
     dry_runs::{self, Check, Server},
-    new_rights, rights,
+    new_rights, protection, rights,
 };
 use crate::{
     commands::plan::{
-        change::{Cluster, Input},
+        change::Input,
+        details::Details,
+        effects::{Effects, Group},
+        entry::{Entry, FailOn, notes},
         findings::{network, workloads},
         read::{Request, files::Files},
-        report::{
-            Report,
-            fail_on::{FailOn, Gap},
-            losses,
-        },
     },
     permissions::kinds::ResourceNames,
     preview::{
         classes::{Classes, class_of},
-        items,
+        items::{self, BlockedItem},
         reader::Reader,
     },
 };
 
+/// What the cluster has answered.
+#[derive(Default)]
+pub(crate) struct Verified {
+    /// The groups with the results of dry runs, if there were any.
+    pub(crate) groups: Option<Vec<Group>>,
+    pub(crate) details: Details,
+    pub(crate) entries: Vec<Entry>,
+}
+
+/// What a check of items or rights has found.
+#[derive(Default)]
+struct Blocked {
+    items: Vec<BlockedItem>,
+    entries: Vec<Entry>,
+}
+
+impl Verified {
+    fn add(&mut self, Blocked { items, entries }: Blocked) {
+        self.details.blocked_items.extend(items);
+        self.entries.extend(entries);
+    }
+}
+
 pub(crate) async fn verify(
-    report: &mut Report,
+    effects: &Effects,
     request: &Request<'_>,
     check: Option<Check>,
     server: &Server,
     input: &Input,
     files: &Files,
     next: &Classes<'_>,
-) -> Result<()> {
-    check_items(report, &server.client, input, files).await;
+) -> Result<Verified> {
+    let Server { client, new_namespaces, .. } = server;
+    let mut verified = Verified::default();
+    verified.add(check_items(client, input, files).await);
     if request.adopt {
-        report.adoption = Some(report.adoption());
+        verified.details.adoption = Some(effects.adoption());
     } else {
-        report.notes.extend(input.note_on_adoption("add --adopt"));
+        verified.entries.extend(notes(input.note_on_adoption("add --adopt")));
     }
 
+    let mut has_checked_rights = false;
     if let Some(check) = check {
-        report.notes.extend(files.dry_run(&server.client, &report.blocked_items).await?);
-        dry_runs::ask(report, check, server, &input.cluster, &input.edit, next).await;
+        verified.entries.extend(notes(files.dry_run(client, &verified.details.blocked_items).await?));
+        let answers = dry_runs::ask(effects, check, server, &input.cluster, &input.edit, next).await;
+        verified.groups = Some(answers.groups);
+        verified.details.check = Some(answers.asked);
+        verified.details.overwritten = answers.overwritten;
+        verified.entries.extend(answers.entries);
+
+        let rights = check_all_rights(request, server, input, next).await;
+        has_checked_rights = rights.is_ok();
+        verified.add(rights.unwrap_or_else(|entries| Blocked { entries, ..Blocked::default() }));
     } else {
-        report.notes.extend(dry_runs::unchecked_recreations(report));
+        verified.entries.extend(notes(dry_runs::unchecked_recreations(&effects.groups)));
     }
+    verified.add(check_new_rights(request, server, input, files, has_checked_rights).await);
 
-    let has_checked_rights = check.is_some() && check_all_rights(request, report, server, input, next).await;
-    check_new_rights(request, report, server, input, files, has_checked_rights).await;
+    let workloads = workloads::check(&effects.restrictions, client, check.is_some(), new_namespaces).await;
+    verified.details.workloads = workloads.findings;
+    verified.entries.extend(workloads.not_checked);
 
-    check_pods(request, check, report, server, &input.cluster).await;
-    losses::sum_up(report);
-    Ok(())
+    let listed = request.only_namespace().is_none().then_some(input.cluster.namespaces.as_slice());
+    let network = network::check(&effects.network_changes, client, listed, new_namespaces).await;
+    verified.details.network = network.findings;
+    verified.entries.extend(network.not_checked);
+
+    verified.entries.extend(protection::gaps(&effects.protection));
+    Ok(verified)
 }
 
 /// The configuration and the bindings that cannot be read, if the edit depends on them (class.md C133).
 pub(crate) fn unreadable_inputs(
-    report: &Report,
+    effects: &Effects,
     settings_error: Option<&String>,
     input: &Input,
     next: &Classes<'_>,
-) -> Vec<Gap> {
+) -> Vec<Entry> {
     let Input { cluster, edit, .. } = input;
     let is_edited = |name: &String| {
         let stored = cluster.classes.get(name).map(|class| &class.data["spec"]);
@@ -89,14 +127,17 @@ pub(crate) fn unreadable_inputs(
         let applies = |role: &ObjectIdentity| role.namespace.is_none() || role.namespace == namespace.metadata.name;
         if edit.relabel(namespace).is_some()
             || class_of(namespace).is_some_and(|class| next.has_part(class, &edited_classes))
-            || report.protection.reduced_roles.keys().any(applies)
+            || effects.protection.reduced_roles.keys().any(applies)
         {
             causes.push(cause);
         }
     }
 
     let checks = [FailOn::Removals, FailOn::Workloads, FailOn::Network, FailOn::Losses];
-    causes.into_iter().map(|cause| Gap::new(&checks, format!("the change is not checked, because {cause}"))).collect()
+    causes
+        .into_iter()
+        .map(|cause| Entry::not_checked(&checks, format!("the change is not checked, because {cause}")))
+        .collect()
 }
 
 pub(crate) async fn server(check: Option<Check>, files: &Files, reader: &Reader, input: &Input) -> Server {
@@ -114,59 +155,40 @@ pub(crate) async fn server(check: Option<Check>, files: &Files, reader: &Reader,
     }
 }
 
-/// Adds the mistakes in the changed classes, whether or not a namespace has them.
-async fn check_items(report: &mut Report, client: &Client, input: &Input, files: &Files) {
+/// The mistakes in the changed classes, whether or not a namespace has them.
+async fn check_items(client: &Client, input: &Input, files: &Files) -> Blocked {
     let stored = &input.cluster.classes;
     let changed = &input.edit.changed;
-    let notes = &mut report.notes;
-    let mut blocked = items::check(client, &*input.environment.kinds, stored, changed, &files.schemas, notes).await;
-    blocked.extend(items::wrong_values(stored, changed, &blocked, &input.environment.settings.guarded, notes));
+    let mut texts = Vec::new();
+    let mut blocked =
+        items::check(client, &*input.environment.kinds, stored, changed, &files.schemas, &mut texts).await;
+    blocked.extend(items::wrong_values(stored, changed, &blocked, &input.environment.settings.guarded, &mut texts));
     blocked.extend(items::missing_roles(&input.environment.roles, changed));
 
     let new_keys = counts::new_keys(stored, changed);
     if !new_keys.is_empty() {
         match counts::served_resources(client).await {
             Ok(served) => blocked.extend(counts::mistyped(&new_keys, &(&served | &files.defined_resources()))),
-            Err(error) => notes.push(format!("the count/ keys of quotas are not checked: {}", sentence(&error))),
+            Err(error) => texts.push(format!("the count/ keys of quotas are not checked: {}", sentence(&error))),
         }
     }
-    report.add_blocked(blocked);
+    Blocked { items: blocked, entries: notes(texts).collect() }
 }
 
-/// Adds what the change does to workloads and to their traffic.
-async fn check_pods(
-    request: &Request<'_>,
-    check: Option<Check>,
-    report: &mut Report,
-    server: &Server,
-    cluster: &Cluster,
-) {
-    let Server { client, new_namespaces, .. } = server;
-    let restrictions = std::mem::take(&mut report.restrictions);
-    report.set_workloads(workloads::check(restrictions, client, check.is_some(), new_namespaces).await);
-
-    let listed = request.only_namespace().is_none().then_some(cluster.namespaces.as_slice());
-    let changes = std::mem::take(&mut report.network_changes);
-    report.set_network(network::check(changes, client, listed, new_namespaces).await);
-}
-
-/// Asks what `nsclass rbac-check` asks, for the changed classes and those of changed namespaces. Returns whether it
-/// could ask.
+/// Asks what `nsclass rbac-check` asks, for the changed classes and those of changed namespaces. The error says why
+/// it could not ask.
 async fn check_all_rights(
     request: &Request<'_>,
-    report: &mut Report,
     server: &Server,
     input: &Input,
     next: &Classes<'_>,
-) -> bool {
+) -> Result<Blocked, Vec<Entry>> {
     let edit = &input.edit;
     let unchecked =
         |why: &str| format!("the controller's rights are not checked, because {why}; nsclass rbac-check checks them");
     let Some(controller) = &server.controller else {
-        report
-            .notes
-            .push(unchecked("you may not create SubjectAccessReviews, or its account is not that of the chart"));
-        return false;
+        let why = "you may not create SubjectAccessReviews, or its account is not that of the chart";
+        return Err(vec![Entry::note(unchecked(why))]);
     };
     let with_included = |class: &str| next.catalog.included_in(class);
     let in_files: BTreeSet<String> = edit.changed.keys().map(String::as_str).flat_map(with_included).collect();
@@ -175,38 +197,39 @@ async fn check_all_rights(
     let names: BTreeSet<String> = requested.flat_map(with_included).chain(in_files.clone()).collect();
     let spec = |name: String| next.catalog.get(&name).map(|class| (name, class.data["spec"].clone()));
     let specs = names.into_iter().filter_map(spec).collect();
-    let missing = match controller.missing(&server.client, specs, &mut report.notes).await {
+    let mut texts = Vec::new();
+    let missing = match controller.missing(&server.client, specs, &mut texts).await {
         Ok(missing) => missing,
         Err(error) => {
-            report.notes.push(unchecked(&format!("a request failed ({error:#})")));
-            return false;
+            texts.push(unchecked(&format!("a request failed ({error:#})")));
+            return Err(notes(texts).collect());
         }
     };
     let files = crate::input::flags(request.files, request.recursion);
     let config = &input.environment.settings.config;
     let remedies =
         missing.iter().map(|item| rights::remedy(config, if in_files.contains(&item.class) { &files } else { "" }));
-    report.notes.extend(remedies.collect::<BTreeSet<_>>());
-    report.add_blocked(missing);
-    true
+    texts.extend(remedies.collect::<BTreeSet<_>>());
+    Ok(Blocked { items: missing, entries: notes(texts).collect() })
 }
 
 /// Blocks the edit if the controller lacks a right that it newly needs. What cannot be asked goes into the verdict.
 async fn check_new_rights(
     request: &Request<'_>,
-    report: &mut Report,
     server: &Server,
     input: &Input,
     files: &Files,
     has_checked_rights: bool,
-) {
+) -> Blocked {
+    let unknown = |error| Blocked { items: Vec::new(), entries: vec![new_rights::unknown(&error)] };
     let config = &input.environment.settings.config;
     let remedy = rights::remedy(config, &crate::input::flags(request.files, request.recursion));
     let mut classes = match new_rights::find(input, files, &ResourceNames::Cluster(server.kinds.clone())).await {
         Ok(classes) => classes,
-        Err(error) => return report.depend_on(new_rights::unknown(&error)),
+        Err(error) => return unknown(error),
     };
 
+    let mut blocked = Blocked::default();
     let mut are_checked = has_checked_rights;
     if !are_checked
         && !classes.is_empty()
@@ -214,11 +237,8 @@ async fn check_new_rights(
     {
         match controller.lacking(&mut classes).await {
             Ok(lacking) if lacking.is_empty() => {}
-            Ok(lacking) => {
-                report.notes.push(remedy.clone());
-                report.add_blocked(lacking);
-            }
-            Err(error) => return report.depend_on(new_rights::unknown(&error)),
+            Ok(items) => blocked = Blocked { items, entries: vec![Entry::note(remedy.clone())] },
+            Err(error) => return unknown(error),
         }
         are_checked = true;
     }
@@ -229,7 +249,6 @@ async fn check_new_rights(
             class.requirements.clear();
         }
     }
-    if let Some(condition) = new_rights::condition(&classes, &remedy) {
-        report.depend_on(condition);
-    }
+    blocked.entries.extend(new_rights::condition(&classes, &remedy));
+    blocked
 }

@@ -42,11 +42,10 @@ use crate::{
     commands::plan::{
         change::{Cluster, Edit},
         compare::namespace::is_always_replaced,
+        details::{Asked, Overwritten},
+        effects::{self, Effects, Group},
+        entry::{Entry, FailOn},
         findings::effect::{self, Effect},
-        report::{
-            self, Group, Report,
-            fail_on::{Condition, FailOn},
-        },
     },
     output::progress,
     preview::{
@@ -113,8 +112,8 @@ impl DryRuns {
 }
 
 /// The note for a plan without dry runs, which cannot know which fields are immutable.
-pub(crate) fn unchecked_recreations(report: &Report) -> Option<String> {
-    let changes = report.groups.iter().flat_map(|group| &group.effect.changes);
+pub(crate) fn unchecked_recreations(groups: &[Group]) -> Option<String> {
+    let changes = groups.iter().flat_map(|group| &group.effect.changes);
     let objects: BTreeSet<&str> =
         changes.filter(|change| change.may_be_recreated).map(|change| &*change.object).collect();
     if objects.is_empty() {
@@ -127,20 +126,29 @@ pub(crate) fn unchecked_recreations(report: &Report) -> Option<String> {
     ))
 }
 
-/// Adds the results of dry runs to the groups, and splits those whose namespaces differ in them.
+/// The results of all dry runs.
+pub(crate) struct Answers {
+    /// The groups with these results. Those whose namespaces differ in them are split.
+    pub(crate) groups: Vec<Group>,
+    pub(crate) asked: Asked,
+    pub(crate) overwritten: Vec<Overwritten>,
+    pub(crate) entries: Vec<Entry>,
+}
+
 pub(crate) async fn ask(
-    report: &mut Report,
+    Effects { groups, suspended, .. }: &Effects,
     check: Check,
     server: &Server,
     cluster: &Cluster,
     edit: &Edit,
     next: &Classes<'_>,
-) {
+) -> Answers {
     let namespaces: HashMap<String, &WatchedNamespace> =
         cluster.namespaces.iter().map(|namespace| (namespace.name_any(), namespace)).collect();
-    let asked = choose_namespaces(report, check, server);
+    let mut groups = groups.clone();
+    let asked = choose_namespaces(&mut groups, check, server);
     let effects: HashMap<&String, &Effect> =
-        report.groups.iter().flat_map(|group| group.namespaces.iter().map(|name| (name, &group.effect))).collect();
+        groups.iter().flat_map(|group| group.namespaces.iter().map(|name| (name, &group.effect))).collect();
     let dry_runs = async |name: String| {
         let namespace = namespaces[&name];
         let relabelled = edit.relabel(namespace);
@@ -159,32 +167,37 @@ pub(crate) async fn ask(
     drop(pending);
     progress("");
 
-    let not_asked = report.groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
-    report.check = Some(report::Asked { asked: asked.clone(), not_asked });
-    if not_asked > 0 {
-        report.depend_on(Condition {
-            checks: &[FailOn::Blocked, FailOn::Removals],
-            clause: "one namespace stands for its group".to_owned(),
-            words: format!("--check=one gave no dry run to {}", counted(not_asked, "namespace")),
-        });
+    let mut entries = Vec::new();
+    let new_namespaces = first_few(asked.iter().filter(|name| server.new_namespaces.contains(*name)), ", ");
+    if !new_namespaces.is_empty() {
+        entries.push(Entry::note(format!(
+            "the API server cannot check the objects in a namespace that does not exist yet: {new_namespaces}"
+        )));
     }
+    let not_asked = groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
+    if not_asked > 0 {
+        let words = format!("--check=one gave no dry run to {}", counted(not_asked, "namespace"));
+        entries.push(Entry::assumed(&[FailOn::Blocked, FailOn::Removals], "one namespace stands for its group", words));
+    }
+
     let findings = answers
         .iter()
         .flat_map(|(name, answer)| answer.shared.iter().map(move |(object, found)| (name, object, found)));
-    writes::report(report, findings);
-    if let Some(words) = unchecked_copies(report) {
-        report.depend_on(writes::unchecked(words));
+    let (overwritten, of_writes) = writes::join(findings);
+    entries.extend(of_writes);
+    entries.extend(unchecked_copies(&groups).map(writes::unchecked));
+    if !suspended.is_empty() {
+        let names = first_few(suspended, ", ");
+        entries.push(writes::unchecked(format!("suspended namespaces get no dry run: {names}")));
     }
-    if !report.suspended.is_empty() {
-        let names = first_few(&report.suspended, ", ");
-        report.depend_on(writes::unchecked(format!("suspended namespaces get no dry run: {names}")));
-    }
-    split_groups(report, answers, &namespaces);
+
+    let groups = split_groups(groups, answers, &namespaces);
+    Answers { groups, asked: Asked { asked, not_asked }, overwritten, entries }
 }
 
 /// The note for edited copies. The plan does not read their data, so it cannot try them.
-fn unchecked_copies(report: &Report) -> Option<String> {
-    let changes = report.groups.iter().flat_map(|group| &group.effect.changes);
+fn unchecked_copies(groups: &[Group]) -> Option<String> {
+    let changes = groups.iter().flat_map(|group| &group.effect.changes);
     let copies: BTreeSet<&str> = changes.filter(|change| change.is_edited_copy).map(|change| &*change.object).collect();
     if copies.is_empty() {
         return None;
@@ -195,34 +208,25 @@ fn unchecked_copies(report: &Report) -> Option<String> {
     ))
 }
 
-/// The namespaces that get dry runs. Adds a note if some of them do not exist yet.
-fn choose_namespaces(report: &mut Report, check: Check, server: &Server) -> Vec<String> {
-    let is_new = |name: &String| server.new_namespaces.contains(name);
+/// The namespaces that get dry runs. They are moved to the front of their groups.
+fn choose_namespaces(groups: &mut [Group], check: Check, server: &Server) -> Vec<String> {
     // A namespace that exists says more about its group.
-    for group in &mut report.groups {
-        group.namespaces.sort_by_key(is_new);
+    for group in groups.iter_mut() {
+        group.namespaces.sort_by_key(|name| server.new_namespaces.contains(name));
     }
 
     let per_group = if check == Check::All { usize::MAX } else { 1 };
-    let asked: Vec<String> =
-        report.groups.iter().flat_map(|group| group.namespaces.iter().take(per_group).cloned()).collect();
-
-    if asked.iter().any(is_new) {
-        let names = first_few(asked.iter().filter(|name| is_new(name)), ", ");
-        report
-            .notes
-            .push(format!("the API server cannot check the objects in a namespace that does not exist yet: {names}"));
-    }
-    asked
+    groups.iter().flat_map(|group| group.namespaces.iter().take(per_group).cloned()).collect()
 }
 
 /// Adds the answers to the effects, and makes a group for each effect that results.
 fn split_groups(
-    report: &mut Report,
+    groups: Vec<Group>,
     mut answers: HashMap<String, DryRuns>,
     namespaces: &HashMap<String, &WatchedNamespace>,
-) {
-    for Group { namespaces: names, mut effect } in std::mem::take(&mut report.groups) {
+) -> Vec<Group> {
+    let mut split = Vec::new();
+    for Group { namespaces: names, mut effect } in groups {
         let mut by_effect: HashMap<Effect, Vec<String>> = HashMap::new();
         for name in names {
             let own_effect = match answers.remove(&name) {
@@ -234,9 +238,10 @@ fn split_groups(
             };
             by_effect.entry(own_effect).or_default().push(name);
         }
-        report.groups.extend(by_effect.into_iter().map(|(effect, namespaces)| Group { namespaces, effect }));
+        split.extend(by_effect.into_iter().map(|(effect, namespaces)| Group { namespaces, effect }));
     }
-    report.sort();
+    effects::sort(&mut split);
+    split
 }
 
 fn is_copy(manifest: &Value) -> bool {

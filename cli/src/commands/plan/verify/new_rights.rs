@@ -11,8 +11,8 @@ use super::rights::added_rights;
 use crate::{
     commands::plan::{
         change::Input,
+        entry::{Entry, FailOn},
         read::files::Files,
-        report::fail_on::{Condition, FailOn},
     },
     permissions::{
         ClassPermissions, classes::NamedClass, holder::Holder, judge, kinds::ResourceNames, missing_verbs, rules::Rules,
@@ -55,7 +55,7 @@ async fn needs(
 }
 
 /// What a pass depends on if nobody has been asked about these rights. `remedy` says how to give them.
-pub(super) fn condition(classes: &[ClassPermissions], remedy: &str) -> Option<Condition> {
+pub(super) fn condition(classes: &[ClassPermissions], remedy: &str) -> Option<Entry> {
     let mut rights = BTreeSet::new();
     for class in classes {
         let by_resource = missing_verbs(class).into_iter();
@@ -68,11 +68,10 @@ pub(super) fn condition(classes: &[ClassPermissions], remedy: &str) -> Option<Co
     Some(depending(format!("the controller needs new rights ({}); {remedy}", first_few(rights, "; "))))
 }
 
-pub(super) fn unknown(error: &anyhow::Error) -> Condition {
+pub(super) fn unknown(error: &anyhow::Error) -> Entry {
     depending(format!("the controller may need new rights, which could not be checked: {error:#}"))
 }
 
-fn depending(words: String) -> Condition {
-    let clause = "the controller has the new rights".to_owned();
-    Condition { checks: &[FailOn::Blocked, FailOn::Losses], clause, words }
+fn depending(words: String) -> Entry {
+    Entry::assumed(&[FailOn::Blocked, FailOn::Losses], "the controller has the new rights", words)
 }

@@ -18,12 +18,10 @@ use super::dry_runs;
 use crate::{
     commands::plan::{
         change::Input,
+        effects::Effects,
+        entry::{Entry, FailOn, Gap, Kind, notes},
         findings::network::Finding,
         read::sides::Sides,
-        report::{
-            Report,
-            fail_on::{Condition, FailOn, Gap},
-        },
     },
     guardrails::{
         limits::{QUOTA, RANGE},
@@ -35,114 +33,114 @@ use crate::{
     },
 };
 
-pub(super) fn add_to(report: &mut Report, input: &Input, sides: &Sides, next: &Classes<'_>) {
+/// `network` is what the check of the network has found.
+pub(super) fn entries(
+    effects: &Effects,
+    network: &[Finding],
+    input: &Input,
+    sides: &Sides,
+    next: &Classes<'_>,
+) -> Vec<Entry> {
     let now = Classes::new(&input.cluster.classes, &input.environment);
+    let mut entries = Vec::new();
     for doubt in sides.base.errors.iter().cloned().chain(doubts_about_base(input, &now)) {
-        add_gap(report, format!("the base does not tell what the cluster has: {doubt}"), |_| true);
+        entries.push(gap(format!("the base does not tell what the cluster has: {doubt}"), |_| true));
     }
     for name in input.edit.classes() {
         let class = EditedClass { name: &name, input, now: &now, next };
-        add_gaps_of_class(report, &class, sides);
+        entries.extend(of_class(effects, &class, sides));
     }
 
-    if input.cluster.namespaces.is_empty() && report.conditions.is_empty() {
-        report.depend_on(Condition {
-            checks: &[FailOn::Blocked, FailOn::Removals, FailOn::Workloads, FailOn::Network, FailOn::Losses],
-            clause: "no Namespace changes".to_owned(),
-            words: "the files have no Namespace, so an edit of a namespace is not checked".to_owned(),
-        });
+    let has_assumptions = entries.iter().any(|entry| matches!(entry.kind, Kind::Assumed(_)));
+    if input.cluster.namespaces.is_empty() && !has_assumptions {
+        let words = "the files have no Namespace, so an edit of a namespace is not checked".to_owned();
+        entries.push(Entry::assumed(FailOn::value_variants(), "no Namespace changes", words));
     }
 
     let new_namespaces = input.cluster.new_namespaces();
     if !new_namespaces.is_empty() {
         let names = first_few(&new_namespaces, ", ");
-        report.depend_on(Condition {
-            checks: &[FailOn::Removals, FailOn::Workloads, FailOn::Network, FailOn::Losses],
-            clause: format!("{names} {} new", if new_namespaces.len() == 1 { "is" } else { "are" }),
-            words: format!("not in the base, so assumed to be new and to lose nothing: {names}"),
-        });
+        entries.push(Entry::assumed(
+            &[FailOn::Removals, FailOn::Workloads, FailOn::Network, FailOn::Losses],
+            format!("{names} {} new", if new_namespaces.len() == 1 { "is" } else { "are" }),
+            format!("not in the base, so assumed to be new and to lose nothing: {names}"),
+        ));
     }
 
-    if report.network.iter().any(Finding::is_cut) {
-        // A gap would outrank the cut. The notes still have it.
-        report.network_not_checked.clear();
-    } else if report.network_changes.concerns_others_than(&input.cluster.new_namespaces()) {
-        let gap = "the network is checked only in part: the files lack the DNS pods and the policies of teams";
+    if !network.iter().any(Finding::is_cut) && effects.network_changes.concerns_others_than(&new_namespaces) {
+        let words = "the network is checked only in part: the files lack the DNS pods and the policies of teams";
         // A new label alone changes no traffic that the files know of.
-        if !report.network.is_empty() {
-            report.notes.push(gap.to_owned());
-        }
-        report.network_not_checked.push(gap.to_owned());
+        let gap = if network.is_empty() { Gap::Quiet } else { Gap::Plain };
+        entries.push(Entry::gap(gap, &[FailOn::Network], words.to_owned()));
     }
 
     if input.cluster.namespaces.iter().chain(input.edit.namespaces.values()).any(is_home) {
-        report.notes.push("claimed namespaces, and their budgets and expiry, are not covered".to_owned());
+        entries.push(Entry::note("claimed namespaces, and their budgets and expiry, are not covered".to_owned()));
     }
-    report.notes.extend(input.note_on_adoption("plan against the cluster with --adopt"));
-    report.notes.extend(dry_runs::unchecked_recreations(report).map(|note| note + " in place of --base"));
+    entries.extend(notes(input.note_on_adoption("plan against the cluster with --adopt")));
+    entries.extend(notes(dry_runs::unchecked_recreations(&effects.groups).map(|note| note + " in place of --base")));
+    entries
 }
 
-fn add_gaps_of_class(report: &mut Report, class: &EditedClass<'_>, sides: &Sides) {
+fn of_class(effects: &Effects, class: &EditedClass<'_>, sides: &Sides) -> Vec<Entry> {
     let name = class.name;
-    let unused = |what: &str, words: String| Condition {
-        checks: FailOn::value_variants(),
-        clause: format!("no namespace has {what}"),
-        words,
-    };
+    let unused =
+        |what: &str, words| Entry::assumed(FailOn::value_variants(), format!("no namespace has {what}"), words);
+
+    let mut entries = Vec::new();
     if class.spec(class.now)["namespaceSelector"] != class.spec(class.next)["namespaceSelector"] {
-        report
-            .notes
-            .push(format!("the selector of NamespaceClass {name} changes, also for namespaces that the files lack"));
+        let words = format!("the selector of NamespaceClass {name} changes, also for namespaces that the files lack");
+        entries.push(Entry::note(words));
     } else if class.spec(class.now).is_null() && !class.is_used() {
         let words = format!("no namespace of the files has the new NamespaceClass {name}");
-        report.depend_on(unused(&format!("NamespaceClass {name}"), words));
+        entries.push(unused(&format!("NamespaceClass {name}"), words));
     }
 
     if let Some(what) = class.unreached_part() {
-        let gap = format!(
+        let words = format!(
             "{what} is not checked, because no namespace of the files has it; add a sample Namespace to both sides"
         );
-        add_gap(report, gap.clone(), |is_kind| class.has_labels_or(is_kind));
-        report.depend_on(unused(&what, gap));
+        entries.push(gap(words.clone(), |is_kind| class.has_labels_or(is_kind)));
+        entries.push(unused(&what, words));
     }
 
     if let Some(verb) = class.unseen_selection() {
-        let gap = format!(
+        let words = format!(
             "the selector of NamespaceClass {name} is not checked, because no namespace of the files {verb} the \
              class through it; add such a sample Namespace to both sides"
         );
-        add_gap(report, gap, |is_kind| class.has_labels_or(is_kind));
+        entries.push(gap(words, |is_kind| class.has_labels_or(is_kind)));
     }
 
     if let Some(item) = class.unseen_condition() {
-        let gap = format!(
+        let words = format!(
             "the new condition of {item} of NamespaceClass {name} is not checked, because every namespace of the \
              files that had the item meets it; add a sample Namespace that loses the item to both sides, or a \
              last item of that name without a condition"
         );
-        add_gap(report, gap, |_| false);
+        entries.push(gap(words, |_| false));
     }
 
-    if let Some(role) = class.unseen_role(report, sides) {
-        let cause = format!(
+    if let Some(role) = class.unseen_role(effects, sides) {
+        let words = format!(
             "ClusterRole {role} loses permissions, and no namespace of the files shows whom NamespaceClass {name} \
              binds to it; add a sample Namespace to both sides"
         );
-        report.add_gaps([Gap::new(&[FailOn::Losses], cause)]);
+        entries.push(Entry::not_checked(&[FailOn::Losses], words));
     }
+    entries
 }
 
 /// `concerns` says whether the gap can be about certain kinds.
-fn add_gap(report: &mut Report, gap: String, concerns: impl Fn(fn(&str) -> bool) -> bool) {
-    report.removals_not_checked.push(gap.clone());
-    report.losses_not_checked.push(gap.clone());
+fn gap(words: String, concerns: impl Fn(fn(&str) -> bool) -> bool) -> Entry {
+    let mut checks = vec![FailOn::Removals, FailOn::Losses];
     if concerns(filters_traffic) {
-        report.network_not_checked.push(gap.clone());
+        checks.push(FailOn::Network);
     }
     if concerns(|kind| [QUOTA, RANGE].contains(&kind)) {
-        report.workloads_not_checked.push(gap.clone());
+        checks.push(FailOn::Workloads);
     }
-    report.notes.push(gap);
+    Entry::not_checked(&checks, words)
 }
 
 fn doubts_about_base(input: &Input, now: &Classes<'_>) -> Vec<String> {
@@ -238,12 +236,12 @@ impl EditedClass<'_> {
     }
 
     /// A `ClusterRole` that stays and loses permissions, if the class binds it and no namespace shows to whom.
-    fn unseen_role(&self, report: &Report, sides: &Sides) -> Option<String> {
+    fn unseen_role(&self, effects: &Effects, sides: &Sides) -> Option<String> {
         let class = ReadClass::of_value(self.name, self.spec(self.now)).ok()?;
         let bound = class.compiled.cluster_roles();
         let removed = &sides.base.cluster_roles() - &sides.new.cluster_roles();
 
-        let reduced = report.protection.reduced_roles.iter();
+        let reduced = effects.protection.reduced_roles.iter();
         let edited = reduced.filter(|(role, _)| role.namespace.is_none() && !removed.contains(role.name.as_str()));
         let mut of_class = edited.filter(|(role, _)| bound.iter().any(|(name, _)| *name == role.name));
         let (unseen, _) = of_class.find(|(_, is_held)| !**is_held || !self.is_used())?;

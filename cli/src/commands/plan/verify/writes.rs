@@ -23,9 +23,9 @@ use serde_json::{Value, json};
 use crate::{
     alike::places,
     cluster::with_managers,
-    commands::plan::report::{
-        Overwritten, Report,
-        fail_on::{Condition, FailOn},
+    commands::plan::{
+        details::Overwritten,
+        entry::{Entry, FailOn, notes},
     },
     pages::ignore_not_found,
 };
@@ -178,11 +178,10 @@ fn status_of(answer: &kube::Result<DynamicObject>) -> Option<&Status> {
     if let Err(kube::Error::Api(status)) = answer { Some(status) } else { None }
 }
 
-/// Adds the findings of each namespace and object to the report. None of them changes an exit code.
-pub(super) fn report<'a>(
-    report: &mut Report,
+/// Joins the findings of each namespace and object. None of them changes an exit code.
+pub(super) fn join<'a>(
     all: impl Iterator<Item = (&'a String, &'a ObjectIdentity, &'a Findings)>,
-) {
+) -> (Vec<Overwritten>, Vec<Entry>) {
     let mut warnings = BTreeMap::<_, BTreeSet<&String>>::new();
     let mut unknown = BTreeMap::<_, BTreeSet<&String>>::new();
     let mut overwritten = BTreeMap::<_, BTreeSet<&String>>::new();
@@ -199,42 +198,28 @@ pub(super) fn report<'a>(
 
     let in_words =
         |((object, words), namespaces)| format!("{object} in {}: {words}", places(&Vec::from_iter(namespaces)));
-    report.notes.extend(warnings.into_iter().map(in_words));
-    for words in unknown.into_iter().map(in_words) {
-        report.depend_on(unchecked(words));
-    }
+    let mut entries: Vec<Entry> = notes(warnings.into_iter().map(in_words)).collect();
+    entries.extend(unknown.into_iter().map(in_words).map(unchecked));
 
+    let mut fields = Vec::new();
     for ((object, field, manager), namespaces) in overwritten {
         let namespaces = namespaces.into_iter().cloned().collect();
-        report.overwritten.push(Overwritten { object, field: field.clone(), manager: manager.clone(), namespaces });
+        fields.push(Overwritten { object, field: field.clone(), manager: manager.clone(), namespaces });
     }
-    let conditions: Vec<Condition> =
-        report.overwritten.chunk_by(|a, b| a.object == b.object).map(lost_values).collect();
-    for condition in conditions {
-        report.depend_on(condition);
-    }
+    entries.extend(fields.chunk_by(|a, b| a.object == b.object).map(lost_values));
+    (fields, entries)
 }
 
 /// The assumption for a write that the dry runs cannot judge.
-pub(super) fn unchecked(words: String) -> Condition {
-    Condition {
-        checks: &[FailOn::Blocked, FailOn::Removals],
-        clause: "the writes without a full dry run work".to_owned(),
-        words,
-    }
+pub(super) fn unchecked(words: String) -> Entry {
+    Entry::assumed(&[FailOn::Blocked, FailOn::Removals], "the writes without a full dry run work", words)
 }
 
-fn lost_values(fields: &[Overwritten]) -> Condition {
+fn lost_values(fields: &[Overwritten]) -> Entry {
     let describe = |Overwritten { field, manager, namespaces, .. }: &Overwritten| {
         format!("{field} of {manager:?} in {}", places(namespaces))
     };
-    Condition {
-        checks: FailOn::value_variants(),
-        clause: "no team needs its overwritten values".to_owned(),
-        words: format!(
-            "{} loses what others have set: {}",
-            fields[0].object,
-            few(fields.iter().map(describe), MAX_FIELDS, "; ")
-        ),
-    }
+    let lost = few(fields.iter().map(describe), MAX_FIELDS, "; ");
+    let words = format!("{} loses what others have set: {lost}", fields[0].object);
+    Entry::assumed(FailOn::value_variants(), "no team needs its overwritten values", words)
 }

@@ -24,7 +24,7 @@ use crate::{
 };
 
 /// The parts of a change that concern the network.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct NetworkChanges {
     /// When all rollouts are over.
     pub(crate) at_end: Changes,

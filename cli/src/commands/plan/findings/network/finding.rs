@@ -121,6 +121,10 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
+    pub(crate) fn message(&self) -> &str {
+        &self.message
+    }
+
     /// The message, if this is a loss.
     pub(crate) fn loss(&self) -> Option<&str> {
         (self.statement.weight == Weight::Loss).then_some(&self.message)

@@ -124,9 +124,9 @@ impl Scene {
 
     fn changes(&self, edit: &Edit) -> NetworkChanges {
         let environment = environment();
-        let (mut report, _) = compare(&self.cluster, edit, &environment, &ExistingObjects::new()).unwrap();
-        timing::on_resume(&self.cluster, edit, &environment, &ExistingObjects::new(), &mut report);
-        report.network_changes
+        let (mut effects, _) = compare(&self.cluster, edit, &environment, &ExistingObjects::new()).unwrap();
+        timing::on_resume(&self.cluster, edit, &environment, &ExistingObjects::new(), &mut effects);
+        effects.network_changes
     }
 
     fn live(&self) -> Live {

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// A change of the quotas and LimitRanges of one namespace.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct LimitChange {
     pub(super) namespace: String,
     /// Each with its new manifest, or with none if it is deleted.

@@ -31,7 +31,7 @@ const VIOLATED: &str = " violate the new PodSecurity enforce level ";
 /// How the warnings begin with which the API server says that it has not seen all pods.
 const INCOMPLETE: [&str; 2] = ["new PodSecurity enforce level only checked", "failed to list pods while checking"];
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct LevelChange {
     /// The labels that are enforced afterwards, as a merge patch.
     labels: Value,

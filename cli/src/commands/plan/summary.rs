@@ -7,7 +7,7 @@ use std::{
 
 use nsclass_shared::text::{counted, few, first_few};
 
-use super::{Group, Permissions, Report};
+use super::effects::{Effects, Group, Permissions};
 use crate::{
     alike::{MAX_VALUES, places, rarest_first},
     commands::plan::findings::{
@@ -41,11 +41,11 @@ pub(crate) fn verb(change: &Change) -> &'static str {
 }
 
 /// What is blocked comes first, then what is deleted, then the rest by its number of namespaces.
-pub(crate) fn by_object(report: &Report, text: fn(&str) -> String) -> Vec<String> {
+pub(crate) fn by_object(effects: &Effects, text: fn(&str) -> String) -> Vec<String> {
     let mut objects = BTreeMap::<_, Vec<&str>>::new();
     let mut blocked = Vec::new();
     let stays = |change: &Change| change.action != Action::Delete && !change.recreated;
-    for group in &report.groups {
+    for group in &effects.groups {
         let changes = group.effect.all_changes().map(|change| (stays(change), object(change), verb(change)));
         for change in changes.collect::<BTreeSet<_>>() {
             objects.entry(change).or_default().extend(group.namespaces.iter().map(String::as_str));
@@ -70,9 +70,9 @@ pub(crate) fn by_object(report: &Report, text: fn(&str) -> String) -> Vec<String
 
 /// Gains and losses take turns, the widest first, so that a shortened list has both. Unless `all` are wanted, the subjects
 /// that get or lose one role in a few namespaces each share a line.
-pub(crate) fn access(report: &Report, all: bool, text: fn(&str) -> String) -> Vec<String> {
+pub(crate) fn access(effects: &Effects, all: bool, text: fn(&str) -> String) -> Vec<String> {
     let mut by_role = BTreeMap::<_, Vec<&Access>>::new();
-    for access in &report.access {
+    for access in &effects.access {
         by_role
             .entry((access.shift.change, &access.shift.grant.role, access.shift.until_rollout))
             .or_default()
@@ -103,12 +103,12 @@ pub(crate) fn access(report: &Report, all: bool, text: fn(&str) -> String) -> Ve
     let mut entries: Vec<_> = entries.into_iter().enumerate().collect();
     entries.sort_by_key(|(index, _)| index.checked_sub(gain_count).unwrap_or(*index));
 
-    let left_behind = report.left_behind.iter().map(|LeftBehind { orphan: Orphan { object, grant }, namespaces }| {
+    let left_behind = effects.left_behind.iter().map(|LeftBehind { orphan: Orphan { object, grant }, namespaces }| {
         let [subject, role, object] = [&grant.subject, &grant.role, object].map(|words| text(words));
         format!("{subject} keeps {role} in {}, through {object}, which is no longer managed", places(namespaces))
     });
     let shifts = entries.into_iter().map(|(_, (.., line))| line);
-    shifts.chain(lost_on_resume(report, text)).chain(left_behind).collect()
+    shifts.chain(lost_on_resume(effects, text)).chain(left_behind).collect()
 }
 
 fn shifts_of_one_role(shifts: &[&Access], text: fn(&str) -> String) -> String {
@@ -128,22 +128,22 @@ pub(crate) fn shift(access: &Access, text: fn(&str) -> String) -> String {
     format!("{} {verb} {}{place}{until}", text(&grant.subject), text(&grant.role))
 }
 
-pub(crate) fn lost_on_resume(report: &Report, text: fn(&str) -> String) -> impl Iterator<Item = String> {
-    report.lost_on_resume.iter().map(move |(Grant { subject, role }, namespaces)| {
+pub(crate) fn lost_on_resume(effects: &Effects, text: fn(&str) -> String) -> impl Iterator<Item = String> {
+    effects.lost_on_resume.iter().map(move |(Grant { subject, role }, namespaces)| {
         format!("{} loses {} in {}, when the suspension ends", text(subject), text(role), places(namespaces))
     })
 }
 
-pub(crate) fn fallen_levels(report: &Report) -> impl Iterator<Item = String> {
-    report
+pub(crate) fn fallen_levels(effects: &Effects) -> impl Iterator<Item = String> {
+    effects
         .protection
         .falls
         .iter()
         .map(|(words, namespaces)| format!("{}: {words}", places(&Vec::from_iter(namespaces))))
 }
 
-pub(crate) fn lost_limits(report: &Report) -> impl Iterator<Item = String> {
-    report
+pub(crate) fn lost_limits(effects: &Effects) -> impl Iterator<Item = String> {
+    effects
         .protection
         .lost_limits
         .iter()
@@ -151,10 +151,10 @@ pub(crate) fn lost_limits(report: &Report) -> impl Iterator<Item = String> {
 }
 
 /// Losses come first, and then the widest.
-pub(crate) fn all_permissions(report: &Report, text: fn(&str) -> String) -> Vec<String> {
-    let mut entries = Vec::from_iter(&report.permissions);
+pub(crate) fn all_permissions(effects: &Effects, text: fn(&str) -> String) -> Vec<String> {
+    let mut entries = effects.permissions();
     entries.sort_by_key(|entry| Reverse((entry.shift.change, entry.shift.whole_cluster, entry.namespaces.len())));
-    entries.into_iter().map(|entry| permissions(entry, text)).collect()
+    entries.iter().map(|entry| permissions(entry, text)).collect()
 }
 
 pub(crate) fn permissions(Permissions { shift, namespaces }: &Permissions, text: fn(&str) -> String) -> String {
@@ -167,16 +167,16 @@ pub(crate) fn permissions(Permissions { shift, namespaces }: &Permissions, text:
 }
 
 /// What counts as a removal, besides the objects that the groups show as deleted for good.
-pub(crate) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
+pub(crate) fn other_removals(effects: &Effects) -> impl Iterator<Item = String> {
     let mut lines = Vec::new();
-    if !report.expired.is_empty() {
-        let names = first_few(&report.expired, ", ");
+    if !effects.expired.is_empty() {
+        let names = first_few(&effects.expired, ", ");
         lines.push(format!(
             "{} with all content, because nsclass.io/expires-at is new, has passed or comes earlier: {names}",
-            counted(report.expired.len(), "namespace")
+            counted(effects.expired.len(), "namespace")
         ));
     }
-    let removed = report.removed_namespaces();
+    let removed = effects.removed_namespaces();
     if !removed.is_empty() {
         lines.push(format!(
             "{} with all content would be deleted, if your tool prunes Namespaces that leave the files",
@@ -184,28 +184,28 @@ pub(crate) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
         ));
     }
 
-    lines.extend(recreations(report));
-    lines.extend(kept_objects(report));
+    lines.extend(recreations(effects));
+    lines.extend(kept_objects(effects));
 
-    if !report.emptied.is_empty() {
-        let emptied = report.emptied.iter().map(|(object, namespaces)| format!("{object} in {}", places(namespaces)));
+    if !effects.emptied.is_empty() {
+        let emptied = effects.emptied.iter().map(|(object, namespaces)| format!("{object} in {}", places(namespaces)));
         lines.push(format!("all subjects of {}", first_few(emptied, "; ")));
     }
-    for (list, names) in &report.emptied_lists {
+    for (list, names) in &effects.emptied_lists {
         lines.push(format!("all elements of {list} in {}", places(names)));
     }
 
-    if !report.removed_on_resume.is_empty() {
-        lines.push(format!("{}, when the suspension ends", first_few(&report.removed_on_resume, ", ")));
+    if !effects.removed_on_resume.is_empty() {
+        lines.push(format!("{}, when the suspension ends", first_few(&effects.removed_on_resume, ", ")));
     }
-    lines.extend(interrupted_access(report));
-    lines.extend(report.wrong_orders.iter().map(|order| wrong_order(report, order)));
+    lines.extend(interrupted_access(effects));
+    lines.extend(effects.wrong_orders.iter().map(|order| wrong_order(effects, order)));
     lines.into_iter()
 }
 
-fn kept_objects(report: &Report) -> impl Iterator<Item = String> {
+fn kept_objects(effects: &Effects) -> impl Iterator<Item = String> {
     let mut kept = BTreeMap::<_, Vec<&String>>::new();
-    for Group { namespaces, effect } in &report.groups {
+    for Group { namespaces, effect } in &effects.groups {
         for object in &effect.kept {
             kept.entry((&object.object, object.reason)).or_default().extend(namespaces);
         }
@@ -216,9 +216,9 @@ fn kept_objects(report: &Report) -> impl Iterator<Item = String> {
 }
 
 /// The roles that subjects lose until the rollout arrives.
-fn interrupted_access(report: &Report) -> Option<String> {
+fn interrupted_access(effects: &Effects) -> Option<String> {
     let losses =
-        report.access.iter().filter(|access| access.shift.until_rollout && access.shift.change == Direction::Loses);
+        effects.access.iter().filter(|access| access.shift.until_rollout && access.shift.change == Direction::Loses);
     let roles = losses.map(|access| format!("{} in {}", role_of(&access.shift.grant), places(&access.namespaces)));
     let roles = first_few(roles, "; ");
     if roles.is_empty() {
@@ -231,9 +231,10 @@ fn interrupted_access(report: &Report) -> Option<String> {
 }
 
 /// What goes for a moment in this order, and the remedy.
-pub(crate) fn wrong_order(report: &Report, order: &WrongOrder) -> String {
+pub(crate) fn wrong_order(effects: &Effects, order: &WrongOrder) -> String {
     let WrongOrder { part, deleted, after, objects, access, .. } = order;
-    let is_circular = report.wrong_orders.iter().any(|other| after.contains(&other.part) && other.after.contains(part));
+    let is_circular =
+        effects.wrong_orders.iter().any(|other| after.contains(&other.part) && other.after.contains(part));
     let remedy = if is_circular && part != NAMESPACES {
         format!("Run nsclass suspend {part}, apply all, then resume it")
     } else {
@@ -246,9 +247,9 @@ pub(crate) fn wrong_order(report: &Report, order: &WrongOrder) -> String {
     format!("{}, if {part} {done} first. {remedy}", first_few(lost, ", "))
 }
 
-fn recreations(report: &Report) -> impl Iterator<Item = String> {
+fn recreations(effects: &Effects) -> impl Iterator<Item = String> {
     let mut objects = BTreeMap::<_, Vec<&String>>::new();
-    for Group { namespaces, effect } in &report.groups {
+    for Group { namespaces, effect } in &effects.groups {
         for change in effect.changes.iter().filter(|change| change.recreated || change.possibly_recreated) {
             objects.entry((change.possibly_recreated, &change.object)).or_default().extend(namespaces);
         }
@@ -268,9 +269,9 @@ fn role_of(Grant { subject, role }: &Grant) -> String {
 }
 
 /// The last line of a plan with changes.
-pub(crate) fn totals(report: &Report) -> String {
+pub(crate) fn totals(effects: &Effects) -> String {
     let sum = |count: &dyn Fn(&Group) -> usize| {
-        report.groups.iter().map(|group| count(group) * group.namespaces.len()).sum::<usize>()
+        effects.groups.iter().map(|group| count(group) * group.namespaces.len()).sum::<usize>()
     };
     let changes = |counts: &dyn Fn(&&Change) -> bool| sum(&|group| group.effect.changes.iter().filter(counts).count());
     let objects = |action| changes(&|change| change.action == action && !change.recreated);
@@ -283,7 +284,7 @@ pub(crate) fn totals(report: &Report) -> String {
         (objects(Action::Release), "object", "to release"),
         (objects(Action::Delete), "object", "to delete"),
         (sum(&|group| group.effect.kept.len()), "object", "kept for now"),
-        (report.expired.len() + report.removed_namespaces().len(), "namespace", "to delete"),
+        (effects.expired.len() + effects.removed_namespaces().len(), "namespace", "to delete"),
         (sum(&|group| usize::from(group.effect.is_blocked())), "namespace", "blocked"),
     ];
     let counts: Vec<String> = counts
@@ -293,12 +294,12 @@ pub(crate) fn totals(report: &Report) -> String {
         .collect();
     let counts = if counts.is_empty() { "no change in the end".to_owned() } else { counts.join(", ") };
 
-    let names: BTreeSet<&String> = report
+    let names: BTreeSet<&String> = effects
         .groups
         .iter()
         .flat_map(|group| &group.namespaces)
-        .chain(&report.expired)
-        .chain(report.removed_namespaces())
+        .chain(&effects.expired)
+        .chain(effects.removed_namespaces())
         .collect();
     format!("Total for {}: {counts}.", counted(names.len(), "namespace"))
 }

@@ -1,0 +1,95 @@
+//! Says which effects and details fail which value of `--fail-on`.
+
+use nsclass_shared::{
+    names::POD_SECURITY_LABEL,
+    text::{counted, first_few},
+};
+
+use super::{
+    details::Details,
+    effects::{Effects, Group},
+    entry::{Entry, FailOn, Found},
+    findings::{access::Direction, network},
+    summary,
+};
+use crate::alike::places;
+
+pub(super) fn entries(effects: &Effects, details: &Details) -> Vec<Entry> {
+    let mut entries = blocked(effects, details);
+    entries.extend(all_of(Found::Other, FailOn::Removals, removals(effects)));
+
+    let workloads = details.workloads.iter().map(|finding| format!("{}: {}", finding.namespace, finding.message));
+    entries.extend(all_of(Found::Other, FailOn::Workloads, workloads));
+    entries.extend(details.network.iter().filter_map(|finding| traffic(finding, effects.from_files.is_some())));
+    entries.extend(all_of(Found::Other, FailOn::Losses, losses(effects)));
+    entries.extend(all_of(Found::KeptAccess, FailOn::Losses, effects.exceptions.losses()));
+    entries
+}
+
+fn all_of(found: Found, check: FailOn, sentences: impl IntoIterator<Item = String>) -> impl Iterator<Item = Entry> {
+    sentences.into_iter().map(move |words| Entry::found(found, &[check], words))
+}
+
+fn blocked(effects: &Effects, details: &Details) -> Vec<Entry> {
+    let items = details.blocked_items.iter().map(|item| format!("NamespaceClass {}: {}", item.class, item.message));
+
+    let mut causes: Vec<String> = effects.exceptions.blocked().collect();
+    for Group { namespaces, effect } in &effects.groups {
+        let on_the_way = effect.earlier_revision.iter().flat_map(|earlier| &earlier.problems);
+        let problems = effect.problems.iter().chain(on_the_way);
+        causes.extend(problems.map(|problem| format!("{}: {problem}", places(namespaces))));
+    }
+    all_of(Found::BlockedItem, FailOn::Blocked, items).chain(all_of(Found::Other, FailOn::Blocked, causes)).collect()
+}
+
+fn removals(effects: &Effects) -> Vec<String> {
+    let mut causes = Vec::new();
+    for (object, count) in effects.removals() {
+        causes.push(format!("{object} is deleted from {}", counted(count, "namespace")));
+    }
+    causes.extend(summary::other_removals(effects));
+    if let Some(namespaces) = effects.removed_keys.get(POD_SECURITY_LABEL) {
+        causes.push(format!("the label {POD_SECURITY_LABEL} is removed from {}", first_few(namespaces, ", ")));
+    }
+
+    if causes.is_empty() {
+        let paced = effects.groups.iter().filter(|group| group.effect.paced.is_some());
+        causes.extend(paced.map(|group| format!("most objects leave their class in {}", places(&group.namespaces))));
+    }
+    causes
+}
+
+fn traffic(finding: &network::Finding, is_from_files: bool) -> Option<Entry> {
+    let checks: &[FailOn] = match (finding.is_cut(), finding.loss().is_some()) {
+        (true, true) => &[FailOn::Network, FailOn::Losses],
+        (true, false) => &[FailOn::Network],
+        (false, true) => &[FailOn::Losses],
+        (false, false) => return None,
+    };
+    let found = if finding.is_cut() {
+        if is_from_files { Found::CutInFiles } else { Found::Cut }
+    } else if finding.may_be_cut() {
+        Found::PossibleLoss
+    } else if finding.is_opening() {
+        Found::Opening
+    } else {
+        Found::LostTraffic
+    };
+    Some(Entry::found(found, checks, finding.message().to_owned()))
+}
+
+/// The roles and the protection that existing namespaces lose (class.md C133).
+fn losses(effects: &Effects) -> Vec<String> {
+    let mut losses: Vec<String> = summary::fallen_levels(effects).collect();
+    let lost_roles = effects.access.iter().filter(|access| access.shift.change == Direction::Loses);
+    losses.extend(lost_roles.map(|access| summary::shift(access, str::to_owned)));
+    losses.extend(summary::lost_on_resume(effects, str::to_owned));
+
+    let lost_permissions = effects.permissions().into_iter().filter(|entry| entry.shift.change == Direction::Loses);
+    losses.extend(lost_permissions.map(|entry| summary::permissions(&entry, str::to_owned)));
+    losses.extend(summary::lost_limits(effects));
+
+    let orders = effects.wrong_orders.iter().filter(|order| order.is_loss);
+    losses.extend(orders.map(|order| summary::wrong_order(effects, order)));
+    losses
+}
