@@ -13,12 +13,14 @@ pub mod budget;
 mod compose;
 mod condition;
 pub mod copy;
+pub mod counts;
 mod duplicates;
 pub mod exception;
 pub mod finding;
 pub mod guarded;
 pub mod inputs;
 mod item;
+mod item_rules;
 mod kept_parts;
 pub mod keys;
 mod leaf;
@@ -37,6 +39,7 @@ pub mod policy;
 mod read;
 pub mod render;
 mod repeat;
+pub mod review;
 pub mod rights;
 mod roles;
 mod rollout_source;
@@ -188,6 +191,12 @@ impl<'t> CompiledClass<'t> {
     /// The items that could be parsed, in the order of the class. For each missing item there is a finding.
     pub fn items(&self) -> &[CompiledItem<'t>] {
         &self.items
+    }
+
+    /// The item that a finding is about, if it could be parsed.
+    pub fn item_of(&self, finding: &Finding) -> Option<&CompiledItem<'t>> {
+        let wanted = finding.item.as_ref()?;
+        self.items.iter().find(|item| item.item_ref() == wanted)
     }
 
     /// The labels and annotations for the namespace itself, with their variables.

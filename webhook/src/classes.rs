@@ -4,7 +4,6 @@
 //! user who sends the request, and an **item** is an entry of `spec.resources`.
 
 mod deletion;
-mod excused;
 mod includes;
 mod items;
 mod revisions;
@@ -21,16 +20,16 @@ use futures::{
     future::{BoxFuture, join3, try_join},
 };
 
-use excused::{Validated, excuse};
 pub(crate) use items::ItemChecks;
 use kube::Client;
 use nsclass_runtime::ClusterRoles;
 use nsclass_shared::{
     class::{
-        CompiledItem, ReadClass,
+        ReadClass,
         finding::Finding,
+        review::{Known, Reviewer, review},
         rights::{Needed, State, all_of, needed, needed_by_controller, needed_to_undo},
-        schema::{add_mistakes, as_warnings},
+        schema::as_warnings,
     },
     config::Settings,
     kinds::Kinds,
@@ -202,26 +201,12 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     /// brings in is an error, and a restore brings in nothing.
     fn validate(&self, old: Option<&State<'_>>, class: &ReadClass<'_>, is_restore: bool) -> Vec<Finding> {
         let settings = self.settings.load();
-        let validate = |class: &ReadClass<'_>| class.validate(&settings.policy, &self.kinds, &settings.guarded);
-        let old = old.and_then(|old| old.class.as_ref().ok());
-        let new = &class.compiled;
-
-        let mut findings = validate(class);
-        if is_restore {
-            findings = as_warnings(findings);
-        } else if findings.iter().any(Finding::is_error) {
-            let old_findings = old.map(validate).unwrap_or_default();
-            let validated = old.map(|old| Validated { class: &old.compiled, findings: &old_findings });
-            let is_stored = |item: &CompiledItem<'_>| {
-                self.items.as_ref().is_some_and(|items| items.revisions.have(new.name(), item))
-            };
-            findings = excuse(validated.as_ref(), &Validated { class: new, findings: &findings }, is_stored);
+        let known = Known { is_restore, ..Known::new(&settings.policy, &settings.guarded, &self.kinds) };
+        let old = old.and_then(|old| old.class.as_ref().ok()).map(|old| &old.compiled);
+        match &self.items {
+            Some(items) => items.review(old, &class.compiled, known),
+            None => review(Reviewer::Webhook, old, &class.compiled, &known).into_iter().map(|it| it.finding).collect(),
         }
-
-        if let Some(items) = &self.items {
-            add_mistakes(&mut findings, items.check(old.map(|old| &old.compiled), new, &self.kinds));
-        }
-        findings
     }
 
     /// The permissions that the change requires and its author does not have.

@@ -4,11 +4,12 @@
 mod fields;
 mod print;
 
-use std::process::ExitCode;
+use std::{collections::BTreeMap, process::ExitCode};
 
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
-use nsclass_shared::class::{schema::Schemas, skipped::Skipped};
+use kube::{Client, api::DynamicObject};
+use nsclass_shared::{class::skipped::Skipped, kinds::Kinds};
 
 use crate::{
     cluster::block_on,
@@ -117,8 +118,7 @@ async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
     {
         let parts = stored.iter().filter(|(name, _)| classes.has_part(class, &[(*name).clone()].into()));
         let parts = parts.map(|(name, class)| (name.clone(), class.clone())).collect();
-        items::check(&reader.client, &*environment.kinds, &parts, &parts, &Schemas::default(), &mut explanation.notes)
-            .await;
+        explanation.notes.extend(wrong_fields(&reader.client, &*environment.kinds, &parts).await);
     }
 
     print::print(&explanation, out)?;
@@ -137,4 +137,21 @@ fn not_found_message(object: &str, namespace: &str, objects: &[InspectedObject],
 
     let hint = fields::similar_name(objects, object).map(|similar| format!("; did you mean {similar}?"));
     format!("no object {object} of a class was found in namespace {namespace}{}", hint.unwrap_or_default())
+}
+
+/// The fields of these classes that do not fit the schemas of their kinds.
+async fn wrong_fields(client: &Client, kinds: &dyn Kinds, classes: &BTreeMap<String, DynamicObject>) -> Vec<String> {
+    let schemas = match items::read_schemas(client, kinds, classes).await {
+        Ok(schemas) => schemas,
+        Err(note) => return vec![note],
+    };
+
+    let mut notes = Vec::new();
+    for (name, class) in classes {
+        for item in items::items_of(name, class) {
+            let mistakes = schemas.check(&item, kinds.scope(item.gvk()));
+            notes.extend(mistakes.iter().map(|mistake| format!("NamespaceClass {name}: {mistake}")));
+        }
+    }
+    notes
 }

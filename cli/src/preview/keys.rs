@@ -1,6 +1,6 @@
 //! What is wrong with the labels and annotations of a namespace.
 
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::sync::LazyLock;
 
 use kube::ResourceExt;
 use nsclass_reconcile::{
@@ -16,6 +16,7 @@ use nsclass_shared::{
         finding::Finding,
         guarded::GuardedKeys,
         keys::{ClassKeys, KeyCatalog, Slip},
+        review::wrong_default_levels,
         schema::Schemas,
         template::Variable,
         value_rules,
@@ -82,12 +83,6 @@ pub(crate) fn mistyped_class_label(namespace: &WatchedNamespace) -> Option<Strin
     let written =
         of_objects.or(nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key))))?;
     Some(format!("it has the label {written}; did you mean {CLASS_LABEL}?"))
-}
-
-/// The errors in the Pod Security labels that templates give to a namespace without keys. They are mistakes of the class.
-pub(super) fn wrong_default_levels(class: &CompiledClass<'_>, namespace: &str) -> Vec<Finding> {
-    let none = BTreeMap::new();
-    class.check_security_levels(&Variables::live(namespace, "", &none, &none, class.name()))
 }
 
 /// Refuses the writes of a simulation that have a bad value. The API server would too, but

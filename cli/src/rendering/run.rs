@@ -19,11 +19,12 @@ use nsclass_reconcile::{
 use nsclass_shared::{
     api::NamespaceClass,
     class::{
-        CompiledClass, CompiledItem, ReadClass, Unreadable, exception,
+        CompiledClass, ReadClass, Unreadable, exception,
         exception::Exceptions,
         finding::{Finding, Reason},
         render::{RenderedItems, RenderedObject},
-        schema::{add_mistakes, as_warnings},
+        review::{Known, Reviewer, has_mistake, review},
+        schema::as_warnings,
         selection::{Choice, Selecting},
         value_rules,
         variables::Variables,
@@ -71,6 +72,7 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
         input,
         settings: &settings,
         kinds: &kinds,
+        resources: kinds.resources().collect(),
         catalog: &catalog,
         keys: ReadKeys::of(&catalog),
         only_class: if mode.is_validate() { None } else { input.only_class() },
@@ -119,6 +121,7 @@ struct Run<'a> {
     input: &'a Input,
     settings: &'a Settings,
     kinds: &'a KindTable,
+    resources: BTreeSet<String>,
     catalog: &'a ClassSnapshot,
     keys: ReadKeys,
     only_class: Option<&'a str>,
@@ -190,15 +193,15 @@ impl<'a> Run<'a> {
 
     fn validate(&mut self, class: ReadClass<'static>) -> CheckedClass {
         let Self { settings, kinds, .. } = *self;
-        let mut findings = class.validate(&settings.policy, &|gvk: &Gvk| scope(kinds, gvk), &settings.guarded);
-        add_mistakes(&mut findings, mistakes(&class, kinds));
-        findings.extend(self.graded(value_rules::check_class_labels(&class.compiled)));
-        for item in class.compiled.items() {
-            if !has_mistake(&findings, item) {
-                findings.extend(self.graded(value_rules::check_item(item)));
-            }
-            findings.extend(item.check_optional_lists());
-        }
+        let scope_of = |gvk: &Gvk| scope(kinds, gvk);
+        let known = Known {
+            schemas: &[&*SCHEMAS],
+            resources: Some(&self.resources),
+            ..Known::new(&settings.policy, &settings.guarded, &scope_of)
+        };
+        let reviewer = if self.mode.is_validate() { Reviewer::Validate } else { Reviewer::Render };
+        let findings: Vec<Finding> =
+            review(reviewer, None, &class.compiled, &known).into_iter().map(|reviewed| reviewed.finding).collect();
 
         let name = class.compiled.name();
         for finding in &findings {
@@ -424,16 +427,9 @@ impl<'a> Run<'a> {
     }
 }
 
-/// Whether the manifest of an item is reported as wrong already. Further findings would often have the same cause.
-fn has_mistake(findings: &[Finding], item: &CompiledItem<'_>) -> bool {
-    let mut of_item = findings.iter().filter(|finding| finding.item.as_ref() == Some(item.item_ref()));
-    of_item.any(|finding| finding.reason == Reason::InvalidManifest && !finding.is_note())
-}
-
 /// The class whose text a finding is about.
 fn author<'c>(class: &'c CompiledClass<'_>, finding: &Finding) -> &'c str {
-    let item = class.items().iter().find(|item| Some(item.item_ref()) == finding.item.as_ref());
-    item.and_then(|item| item.included_class()).unwrap_or(class.name())
+    class.item_of(finding).and_then(|item| item.included_class()).unwrap_or(class.name())
 }
 
 /// Removes the objects that the class does not manage in the namespace, and returns their names.
@@ -464,17 +460,6 @@ fn add_missing(findings: &mut Vec<Finding>, rendered: &RenderedItems, settings: 
             findings.push(finding);
         }
     }
-}
-
-/// Only warnings, because the cluster can be newer than the types of this program.
-fn mistakes(class: &ReadClass<'_>, kinds: &KindTable) -> Vec<Finding> {
-    let mistakes = class.compiled.items().iter().flat_map(|item| SCHEMAS.check(item, scope(kinds, item.gvk())));
-    let qualified = |mistake: Finding| {
-        let doubt =
-            if mistake.is_error() { ", unless your Kubernetes is newer than this tool and accepts it" } else { "" };
-        Finding { remedy: format!("{}{doubt}", mistake.remedy), ..mistake }
-    };
-    as_warnings(mistakes.map(qualified).collect())
 }
 
 fn describe(finding: &Finding, knows_all: bool) -> String {

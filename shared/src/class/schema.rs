@@ -16,7 +16,7 @@ pub use document::Document;
 use crate::{
     class::{
         CompiledItem,
-        finding::{Finding, Reason, Severity},
+        finding::{Finding, Severity},
     },
     identity::{Gvk, is_built_in},
     kinds::Scope,
@@ -84,14 +84,6 @@ pub fn as_warnings(mut findings: Vec<Finding>) -> Vec<Finding> {
         finding.severity = Severity::Warning;
     }
     findings
-}
-
-/// Adds mistakes to the findings of [`validate`](crate::class::ReadClass::validate). A mistake in a kind replaces the
-/// general warning that the kind is not served.
-pub fn add_mistakes(findings: &mut Vec<Finding>, mistakes: Vec<Finding>) {
-    let is_explained = |finding: &Finding| mistakes.iter().any(|mistake| mistake.item == finding.item);
-    findings.retain(|finding| finding.reason != Reason::KindNotFound || !is_explained(finding));
-    findings.extend(mistakes);
 }
 
 #[cfg(test)]

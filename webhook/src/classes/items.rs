@@ -1,21 +1,10 @@
-//! Checks the items of a class, the entries of `spec.resources`, against the schemas of their kinds (admission.md A19).
-//!
-//! A mistake refuses the change only if an edit introduces it. The mistake is a warning in these cases:
-//! - The old version of the class, or a stored revision, has the same item. Users must be able to roll back.
-//! - The class has no readable old version. It can come from a backup, and its other items must still be applied.
-//! - The schemas or the revisions could not be read.
-//!
-//! A wrong value (class.md C132) is always a warning.
+//! Reviews a class with the schemas of its kinds and its stored revisions (admission.md A19).
 
-use nsclass_shared::{
-    class::{
-        CompiledClass, CompiledItem,
-        finding::{Finding, Reason, Severity},
-        path::FieldPath,
-        schema::as_warnings,
-        value_rules,
-    },
-    kinds::Kinds,
+use nsclass_shared::class::{
+    CompiledClass, CompiledItem,
+    finding::{Finding, Reason, Severity},
+    path::FieldPath,
+    review::{Check, Known, Reviewer, review},
 };
 
 use super::{revisions::StoredRevisions, schemas::ServedSchemas};
@@ -28,41 +17,34 @@ pub(crate) struct ItemChecks {
 }
 
 impl ItemChecks {
-    /// The mistakes in the items of `new`, as errors or warnings.
-    pub(super) fn check(
+    /// The errors and warnings of `new`.
+    pub(super) fn review(
         &self,
         old: Option<&CompiledClass<'_>>,
         new: &CompiledClass<'_>,
-        kinds: &dyn Kinds,
+        known: Known<'_>,
     ) -> Vec<Finding> {
-        let Some(last_read) = self.schemas.last() else { return vec![not_checked()] };
-        let is_new = |item: &CompiledItem<'_>| {
-            let Some(old) = old else { return false };
-            let is_unchanged = old.items().iter().any(|old_item| old_item.is_same_as(item));
-            !is_unchanged && self.revisions.lack(new.name(), item)
+        let last_read = self.schemas.last();
+        let served = last_read.as_ref().map(|read| &*read.schemas);
+        let known = Known {
+            schemas: served.as_slice(),
+            are_schemas_outdated: last_read.as_ref().is_none_or(|read| read.failure.is_some()),
+            is_stored: &|item: &CompiledItem<'_>| self.revisions.contain(new.name(), item),
+            ..known
         };
+        let found = review(Reviewer::Webhook, old, new, &known);
 
-        let mut findings = as_warnings(value_rules::check_class_labels(new));
-        if last_read.failure.is_some() {
-            findings.push(not_checked());
+        // Outdated schemas can cause a mistake, or disagree with API discovery about whether a kind exists.
+        let disagrees = |item: &CompiledItem<'_>| {
+            served.is_some_and(|served| known.kinds.scope(item.gvk()).is_served() != served.has(item.gvk()))
+        };
+        if found.iter().any(|reviewed| reviewed.check == Check::Fields) || new.items().iter().any(disagrees) {
+            self.schemas.read_again();
         }
-        for item in new.items() {
-            let scope = kinds.scope(item.gvk());
-            let mistakes = last_read.schemas.check(item, scope);
 
-            // Outdated schemas can cause a mistake, or disagree with API discovery about whether the kind exists.
-            let may_be_outdated = !mistakes.is_empty() || scope.is_served() != last_read.schemas.has(item.gvk());
-            if may_be_outdated {
-                self.schemas.read_again();
-            }
-
-            // A mistyped field would be reported twice: as unknown, and as missing.
-            if mistakes.is_empty() {
-                findings.extend(as_warnings(value_rules::check_item(item)));
-            }
-
-            let refuses = mistakes.iter().any(Finding::is_error) && last_read.failure.is_none() && is_new(item);
-            findings.extend(if refuses { mistakes } else { as_warnings(mistakes) });
+        let mut findings: Vec<Finding> = found.into_iter().map(|reviewed| reviewed.finding).collect();
+        if known.are_schemas_outdated {
+            findings.push(not_checked());
         }
         findings
     }

@@ -59,18 +59,9 @@ impl StoredRevisions {
         if cache.hashes.is_some() { None } else { cache.failure.clone() }
     }
 
-    /// Whether it is certain that no revision has this item in this class. The revisions of all classes count, because
-    /// the revision of a class also has the specs of its included classes.
-    pub(super) fn lack(&self, class: &str, item: &CompiledItem<'_>) -> bool {
-        self.contain(class, item) == Some(false)
-    }
-
-    /// Whether it is certain that some revision has it.
-    pub(super) fn have(&self, class: &str, item: &CompiledItem<'_>) -> bool {
-        self.contain(class, item) == Some(true)
-    }
-
-    fn contain(&self, class: &str, item: &CompiledItem<'_>) -> Option<bool> {
+    /// Whether a revision has this item in this class, if that is known. The revisions of all classes count, because the
+    /// revision of a class also has the specs of its included classes.
+    pub(super) fn contain(&self, class: &str, item: &CompiledItem<'_>) -> Option<bool> {
         let hash = hash_of(class, item);
         Some(lock(&self.0).hashes.as_ref()?.values().any(|hashes| hashes.contains(&hash)))
     }

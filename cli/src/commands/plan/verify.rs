@@ -3,7 +3,6 @@
 pub(super) mod adopt;
 mod by_name;
 pub(super) mod cluster;
-mod counts;
 pub(super) mod dry_runs;
 pub(super) mod files;
 mod new_rights;

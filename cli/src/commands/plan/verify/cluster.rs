@@ -7,11 +7,9 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use kube::{Client, ResourceExt};
 use nsclass_reconcile::catalog::Catalog;
-use nsclass_runtime::sentence;
-use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::{class::review::Known, identity::ObjectIdentity};
 
 use super::{
-    counts,
     dry_runs::{self, Check, Server},
     new_rights, protection, rights,
 };
@@ -26,7 +24,7 @@ use crate::{
     },
     permissions::kinds::ResourceNames,
     preview::{
-        classes::{Classes, class_of},
+        classes::{Classes, Environment, class_of},
         items::{self, BlockedItem},
         reader::Reader,
     },
@@ -66,7 +64,7 @@ pub(crate) async fn verify(
 ) -> Result<Verified> {
     let Server { client, new_namespaces, .. } = server;
     let mut verified = Verified::default();
-    verified.add(check_items(client, input, files).await);
+    verified.add(check_items(client, input, files, next).await);
     if request.adopt {
         verified.details.adoption = Some(effects.adoption());
     } else {
@@ -156,23 +154,23 @@ pub(crate) async fn server(check: Option<Check>, files: &Files, reader: &Reader,
 }
 
 /// The mistakes in the changed classes, whether or not a namespace has them.
-async fn check_items(client: &Client, input: &Input, files: &Files) -> Blocked {
-    let stored = &input.cluster.classes;
+async fn check_items(client: &Client, input: &Input, files: &Files, next: &Classes<'_>) -> Blocked {
+    let Environment { settings, kinds, roles, .. } = &input.environment;
     let changed = &input.edit.changed;
-    let mut texts = Vec::new();
-    let mut blocked =
-        items::check(client, &*input.environment.kinds, stored, changed, &files.schemas, &mut texts).await;
-    blocked.extend(items::wrong_values(stored, changed, &blocked, &input.environment.settings.guarded, &mut texts));
-    blocked.extend(items::missing_roles(&input.environment.roles, changed));
+    let served = items::read_schemas(client, &**kinds, changed).await;
+    let resources = items::read_resources(client, changed).await.map(|served| &served | &files.defined_resources());
+    let failures = served.as_ref().err().into_iter().chain(resources.as_ref().err()).cloned();
 
-    let new_keys = counts::new_keys(stored, changed);
-    if !new_keys.is_empty() {
-        match counts::served_resources(client).await {
-            Ok(served) => blocked.extend(counts::mistyped(&new_keys, &(&served | &files.defined_resources()))),
-            Err(error) => texts.push(format!("the count/ keys of quotas are not checked: {}", sentence(&error))),
-        }
-    }
-    Blocked { items: blocked, entries: notes(texts).collect() }
+    let schemas = served.as_ref().ok();
+    let known = Known {
+        schemas: schemas.as_slice(),
+        new_schemas: Some(&files.schemas),
+        resources: resources.as_ref().ok(),
+        ..Known::new(&settings.policy, &settings.guarded, &**kinds)
+    };
+    let mut reviews = items::review_all(&input.cluster.classes, changed, next, known);
+    reviews.blocked.extend(items::missing_roles(roles, changed));
+    Blocked { items: reviews.blocked, entries: notes(failures.chain(reviews.notes)).collect() }
 }
 
 /// Asks what `nsclass rbac-check` asks, for the changed classes and those of changed namespaces. The error says why

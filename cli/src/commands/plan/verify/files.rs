@@ -3,11 +3,11 @@
 use futures::FutureExt;
 use nsclass_reconcile::live::role_binding::is_role_binding;
 use nsclass_shared::{
-    class::ReadClass,
-    identity::{Gvk, ObjectIdentity},
+    class::{ReadClass, review::Known},
+    identity::ObjectIdentity,
 };
 
-use super::{counts, new_rights, protection, unknown};
+use super::{new_rights, protection, unknown};
 use crate::{
     commands::plan::{
         change::Input,
@@ -20,8 +20,8 @@ use crate::{
     guardrails::object::{Topic, is_placed},
     permissions::kinds::ResourceNames,
     preview::{
-        classes::Classes,
-        items::{self, BlockedItem},
+        classes::{Classes, Environment},
+        items::{self, Reviews},
         keys::SCHEMAS,
     },
 };
@@ -35,7 +35,7 @@ pub(crate) fn verify(
     let Base { input, sides, gaps, pruned, .. } = base;
     let mut entries: Vec<Entry> = notes(pruned.clone()).collect();
 
-    let (blocked_items, notes_on_items) = check_items(input, sides);
+    let Reviews { blocked: blocked_items, notes: notes_on_items } = check_items(input, sides, next);
     entries.extend(notes(notes_on_items));
 
     let new = input.cluster.new_namespaces();
@@ -68,17 +68,16 @@ fn check_new_rights(input: &Input, sides: &Sides) -> Option<Entry> {
     new_rights::condition(&classes.unwrap_or_default(), remedy)
 }
 
-fn check_items(input: &Input, sides: &Sides) -> (Vec<BlockedItem>, Vec<String>) {
-    let stored = &input.cluster.classes;
-    let changed = &input.edit.changed;
+fn check_items(input: &Input, sides: &Sides, next: &Classes<'_>) -> Reviews {
+    let Environment { settings, kinds, .. } = &input.environment;
     let defined = &sides.new.schemas;
-    let schemas = |gvk: &Gvk| if defined.has(gvk) { defined } else { &*SCHEMAS };
-    let mut all_notes = Vec::new();
-    let notes = &mut all_notes;
-    let mut blocked = items::check_against(schemas, &*input.environment.kinds, stored, changed, defined, notes);
-    blocked.extend(items::wrong_values(stored, changed, &blocked, &input.environment.settings.guarded, notes));
-    blocked.extend(counts::mistyped(&counts::new_keys(stored, changed), &sides.kinds.resources().collect()));
-    (blocked, all_notes)
+    let known = Known {
+        schemas: &[defined, &*SCHEMAS],
+        new_schemas: Some(defined),
+        resources: Some(&sides.kinds.resources().collect()),
+        ..Known::new(&settings.policy, &settings.guarded, &**kinds)
+    };
+    items::review_all(&input.cluster.classes, &input.edit.changed, next, known)
 }
 
 /// A namespace in which the base has objects is not new, so what these objects lose counts.

@@ -1,77 +1,37 @@
 //! Finds the mistyped `count/` keys of quotas (class.md C132). The API server accepts any name there, and then limits
 //! nothing.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use kube::{
-    Client,
-    api::DynamicObject,
-    discovery::{ApiGroup, Discovery},
+use super::{
+    CompiledItem,
+    finding::{Finding, Reason},
+    path::FieldPath,
 };
-use nsclass_shared::{
-    class::{
-        CompiledItem,
-        finding::{ItemRef, Reason},
-        path::FieldPath,
-    },
-    text::nearest,
-};
-
-use crate::preview::items::{BlockedItem, items_of};
-
-/// A `count/` key that a class did not have before.
-pub(super) struct NewKey {
-    class: String,
-    item: ItemRef,
-    resource: String,
-}
-
-pub(super) fn new_keys(
-    stored: &BTreeMap<String, DynamicObject>,
-    changed: &BTreeMap<String, DynamicObject>,
-) -> Vec<NewKey> {
-    let mut keys = Vec::new();
-    for (name, class) in changed {
-        let old_items = stored.get(name).map(|old| items_of(name, old)).unwrap_or_default();
-        let old: BTreeSet<String> = old_items.iter().flat_map(counted_resources).collect();
-        for item in items_of(name, class) {
-            for resource in &counted_resources(&item) - &old {
-                keys.push(NewKey { class: name.clone(), item: item.item_ref().clone(), resource });
-            }
-        }
-    }
-    keys
-}
+use crate::text::nearest;
 
 /// The keys that nearly spell a served resource.
-pub(super) fn mistyped(keys: &[NewKey], served: &BTreeSet<String>) -> Vec<BlockedItem> {
-    let mut blocked = Vec::new();
-    for NewKey { class, item, resource } in keys {
-        if let Some(meant) = meant_by(resource, served) {
+pub(super) fn check(item: &CompiledItem<'_>, served: &BTreeSet<String>) -> Vec<Finding> {
+    let mut errors = Vec::new();
+    for resource in counted_resources(item) {
+        if let Some(meant) = meant_by(&resource, served) {
             let path = FieldPath::of(["spec", "hard", &format!("count/{resource}")]);
             let message = "limits nothing, because the cluster serves no such resource";
             let remedy = format!("did you mean count/{meant}?");
-            blocked.push(BlockedItem::new(class, item.error(Reason::InvalidManifest, &path, message, remedy)));
+            errors.push(item.item_ref().error(Reason::InvalidManifest, &path, message, remedy));
         }
     }
-    blocked
+    errors
 }
 
-fn counted_resources(item: &CompiledItem<'_>) -> BTreeSet<String> {
+/// The names after `count/` in a quota.
+pub fn counted_resources(item: &CompiledItem<'_>) -> BTreeSet<String> {
     if !item.gvk().group_kind().is("", "ResourceQuota") {
         return BTreeSet::new();
     }
     let quota = item.manifest().to_value();
     let limits = quota["spec"]["hard"].as_object().into_iter().flatten();
     limits.filter_map(|(key, _)| key.strip_prefix("count/")).map(str::to_owned).collect()
-}
-
-/// Names such as `secrets` and `jobs.batch`.
-pub(super) async fn served_resources(client: &Client) -> kube::Result<BTreeSet<String>> {
-    let discovery = Discovery::new(client.clone()).run_aggregated().await?;
-    let resources = discovery.groups().flat_map(ApiGroup::resources_by_stability);
-    let names = resources.map(|(resource, _)| format!("{}.{}", resource.plural, resource.group));
-    Ok(names.map(|name| name.trim_end_matches('.').to_owned()).collect())
 }
 
 /// The served resource that a name nearly spells. `None` if the name is right, or can be that of a CRD to come.
