@@ -1,5 +1,6 @@
 //! How every command reads files and standard input: as kubectl does (class.md C83).
 
+mod definitions;
 mod documents;
 mod namespace;
 mod outline;
@@ -18,6 +19,7 @@ use nsclass_manifests::kinds::KindTable;
 use nsclass_shared::config::{Config, Settings};
 
 use crate::output::{print_warning, progress};
+pub(crate) use definitions::{defined_schemas, definitions};
 pub(crate) use documents::{Document, drop_empty_fields, parse};
 pub(crate) use namespace::{copied_gate_label, namespace_mistakes};
 

@@ -34,11 +34,15 @@ pub(crate) struct BlockedItem {
     pub(crate) path: String,
     /// The path, the item, what is wrong, and the remedy.
     pub(crate) message: String,
+    /// The index of the item, if the mistake is in one.
+    #[serde(skip)]
+    pub(crate) index: Option<usize>,
 }
 
 impl BlockedItem {
     pub(crate) fn new(class: &str, finding: Finding) -> Self {
-        Self { class: class.to_owned(), message: finding.to_string(), path: finding.path }
+        let index = finding.item.as_ref().map(|item| item.index);
+        Self { class: class.to_owned(), message: finding.to_string(), path: finding.path, index }
     }
 }
 

@@ -22,6 +22,7 @@ use nsclass_shared::{
         value_rules,
         variables::Variables,
     },
+    identity::ObjectIdentity,
     names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, OBJECT_CLASS_LABEL, PROTECTED_LABEL},
     scope::WatchedNamespace,
     text::{first_few, nearest},
@@ -93,6 +94,13 @@ pub(crate) struct ValueCheck {
 }
 
 impl ValueCheck {
+    /// The class and the index of the item that gives this object.
+    pub(super) fn item_of(&self, object: &ObjectIdentity, namespace: &WatchedNamespace) -> Option<(String, usize)> {
+        let class = self.version.class()?;
+        let item = class.item_for(object, &variables(namespace, class), &self.guarded)?;
+        Some((item.included_class().unwrap_or(class.name()).to_owned(), item.item_ref().index))
+    }
+
     pub(super) fn refusal(&self, step: &Step, namespace: &WatchedNamespace) -> Option<Refusal> {
         let class = self.version.class()?;
         let variables = variables(namespace, class);

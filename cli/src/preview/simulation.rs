@@ -23,6 +23,7 @@ use nsclass_shared::{
         ELSEWHERE_ANNOTATION, LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION,
         OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
     },
+    reason::Reason,
     scope::WatchedNamespace,
 };
 use serde_json::{Value, json};
@@ -328,9 +329,27 @@ impl<'a> Simulation<'a> {
 
     /// What cannot be applied, in sentences.
     pub(crate) fn problems(&self) -> Vec<String> {
-        let failures = self.failures.iter().map(|failure| format!("{} ({})", failure.phrase(), failure.reason));
-        failures.chain(self.awaited.clone()).collect()
+        self.failures.iter().map(problem).chain(self.awaited.clone()).collect()
     }
+
+    /// For each of these `problems` that says that a manifest is wrong, the class and the index of its item.
+    pub(crate) fn wrong_items(&self, problems: &[String]) -> BTreeMap<String, (String, usize)> {
+        let mut items = BTreeMap::new();
+        for failure in self.failures.iter().filter(|failure| failure.reason == Reason::InvalidManifest) {
+            let words = problem(failure);
+            if problems.contains(&words)
+                && let Some((values, object)) = self.values.as_ref().zip(failure.object.as_ref())
+                && let Some(item) = values.item_of(object, &self.namespace)
+            {
+                items.insert(words, item);
+            }
+        }
+        items
+    }
+}
+
+fn problem(failure: &Failure) -> String {
+    format!("{} ({})", failure.phrase(), failure.reason)
 }
 
 /// The cluster of a simulation. What `ask` does not answer is assumed.

@@ -5,7 +5,9 @@ use std::{collections::BTreeMap, path::PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_reconcile::catalog::class_of;
-use nsclass_shared::{names::NAMESPACE_NAME_LABEL, scope::WatchedNamespace, validity::is_dns_label};
+use nsclass_shared::{
+    class::schema::Schemas, names::NAMESPACE_NAME_LABEL, scope::WatchedNamespace, validity::is_dns_label,
+};
 use serde_json::Value;
 
 use super::Mode;
@@ -22,6 +24,8 @@ const NO_UID: &str = "00000000-0000-0000-0000-000000000000";
 pub(crate) struct Input {
     pub(super) classes: BTreeMap<String, Document>,
     pub(super) namespaces: Vec<(WatchedNamespace, Document)>,
+    /// The schemas of the CRDs beside the classes, and in them.
+    pub(super) schemas: Schemas,
 }
 
 impl Input {
@@ -74,7 +78,11 @@ impl Input {
         );
 
         let namespaces = namespaces.into_values().map(|document| Ok((namespace_of(&document)?, document)));
-        Ok(Self { classes, namespaces: namespaces.collect::<Result<_>>()? })
+        Ok(Self {
+            classes,
+            schemas: input::defined_schemas(&class_documents),
+            namespaces: namespaces.collect::<Result<_>>()?,
+        })
     }
 
     /// The class for a single namespace, which needs no label then: the only one that no other class includes. `None`

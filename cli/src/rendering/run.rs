@@ -195,7 +195,7 @@ impl<'a> Run<'a> {
         let Self { settings, kinds, .. } = *self;
         let scope_of = |gvk: &Gvk| scope(kinds, gvk);
         let known = Known {
-            schemas: &[&*SCHEMAS],
+            schemas: &[&self.input.schemas, &*SCHEMAS],
             resources: Some(&self.resources),
             ..Known::new(&settings.policy, &settings.guarded, &scope_of)
         };

@@ -1,5 +1,7 @@
 //! Says which effects and details fail which value of `--fail-on`.
 
+use std::collections::BTreeSet;
+
 use nsclass_shared::{
     names::POD_SECURITY_LABEL,
     text::{counted, first_few},
@@ -32,11 +34,17 @@ fn all_of(found: Found, check: FailOn, sentences: impl IntoIterator<Item = Strin
 
 fn blocked(effects: &Effects, details: &Details) -> Vec<Entry> {
     let items = details.blocked_items.iter().map(|item| format!("NamespaceClass {}: {}", item.class, item.message));
+    let wrong_items: BTreeSet<_> = details.blocked_items.iter().map(|item| (&item.class, item.index)).collect();
 
     let mut causes: Vec<String> = effects.exceptions.blocked().collect();
     for Group { namespaces, effect } in &effects.groups {
         let on_the_way = effect.earlier_revision.iter().flat_map(|earlier| &earlier.problems);
-        let problems = effect.problems.iter().chain(on_the_way);
+        // One mistake counts once.
+        let is_repeated = |problem: &&String| {
+            let item = effect.wrong_items.get(*problem);
+            item.is_some_and(|(class, index)| wrong_items.contains(&(class, Some(*index))))
+        };
+        let problems = effect.problems.iter().chain(on_the_way).filter(|problem| !is_repeated(problem));
         causes.extend(problems.map(|problem| format!("{}: {problem}", places(namespaces))));
     }
     all_of(Found::BlockedItem, FailOn::Blocked, items).chain(all_of(Found::Other, FailOn::Blocked, causes)).collect()

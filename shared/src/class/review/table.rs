@@ -62,14 +62,14 @@ pub(super) fn treatment(reviewer: Reviewer, check: Check) -> Treatment {
         //                      Webhook   Render  Validate  Plan
         Check::Accepted      => [IfNew,    Refuse, Refuse,   Skip],
         Check::GuardrailKeys => [IfNew,    Refuse, Refuse,   Block],
-        Check::Item          => [Warn,     Warn,   Warn,     Skip],
+        Check::Item          => [Warn,     Warn,   Warn,     Block],
         Check::Advice        => [Warn,     Warn,   Warn,     Skip],
         Check::Fields        => [IfEdited, Warn,   Warn,     Warn],
         Check::Refusals      => [Skip,     Skip,   Skip,     Block],
         Check::Values        => [Warn,     Warn,   Refuse,   Block],
-        Check::DefaultLevels => [Skip,     Skip,   Skip,     Block],
-        Check::OptionalLists => [Skip,     Warn,   Warn,     Skip],
-        Check::Counts        => [Skip,     Skip,   Skip,     Block],
+        Check::DefaultLevels => [Skip,     Skip,   Refuse,   Block],
+        Check::OptionalLists => [Skip,     Warn,   Warn,     Block],
+        Check::Counts        => [Skip,     Warn,   Refuse,   Block],
     };
     row[reviewer as usize]
 }

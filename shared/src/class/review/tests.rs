@@ -69,3 +69,52 @@ fn c80_a_built_in_port_is_blocked_if_it_gets_a_number_as_text() {
         assert_eq!(refused(kind, &spec, &Schemas::compiled_in(), &Schemas::default()), expected);
     }
 }
+
+/// Each has one mistake.
+fn wrong_items() -> [Value; 5] {
+    let named = |version: &str, kind: &str, annotations: Value, spec: Value| json!({ "apiVersion": version, "kind": kind, "metadata": { "name": "a", "annotations": annotations }, "spec": spec });
+    let pod = json!({ "spec": { "restartPolicy": "Never", "containers": [{ "name": "a", "image": "a" }] } });
+    let ingress = json!([{ "ports": [{ "port": 53, "protocol": "udp" }] }]);
+    [
+        named("v1", "ResourceQuota", json!({}), json!({ "hard": { "count/secret": "5" } })),
+        named("v1", "ResourceQuota", json!({}), json!({ "hart": { "pods": "5" } })),
+        named("v1", "ResourceQuota", json!({ "nsclass.io/wait-for": "Ready" }), json!({ "hard": { "pods": "5" } })),
+        named("batch/v1", "Job", json!({}), json!({ "ttlSecondsAfterFinished": 60, "template": pod })),
+        named("networking.k8s.io/v1", "NetworkPolicy", json!({}), json!({ "podSelector": {}, "ingress": ingress })),
+    ]
+}
+
+fn reviewed(reviewer: Reviewer, old: Option<&Value>, new: &Value) -> Vec<Reviewed> {
+    let [old, new] = [old, Some(new)].map(|item| item.map(|item| class(json!({ "resources": [item] }))));
+    let (policy, guarded) = (Policy::default(), GuardedKeys::default());
+    let known = Known {
+        schemas: &[&Schemas::compiled_in()],
+        resources: Some(&["secrets".to_owned()].into()),
+        ..Known::new(&policy, &guarded, &namespaced)
+    };
+    review(reviewer, old.as_ref(), &new.unwrap(), &known)
+}
+
+#[test]
+fn c124_what_fails_validate_in_a_new_item_is_blocked_in_the_plan_once() {
+    for item in wrong_items() {
+        let paths = |reviewer, counts: fn(&Finding) -> bool| -> Vec<String> {
+            let findings = reviewed(reviewer, None, &item).into_iter().map(|reviewed| reviewed.finding);
+            findings.filter(counts).map(|finding| finding.path).collect()
+        };
+
+        let failing = paths(Reviewer::Validate, |finding| !finding.is_note());
+
+        assert_eq!(failing.len(), 1, "{item}");
+        assert_eq!(paths(Reviewer::Plan, Finding::is_error), failing, "{item}");
+    }
+}
+
+#[test]
+fn a06_a_mistake_in_an_unchanged_item_is_not_new_and_blocks_nothing() {
+    for item in wrong_items() {
+        let found = reviewed(Reviewer::Plan, Some(&item), &item);
+
+        assert!(matches!(&found[..], [only] if !only.is_new && !only.finding.is_error()), "{found:?}");
+    }
+}

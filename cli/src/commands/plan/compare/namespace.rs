@@ -178,6 +178,7 @@ impl Comparison<'_> {
             previous_class: if switches_class { old_class.map(str::to_owned) } else { None },
             changes: self.describe_all(then, changes, [&old, &new], [before, after]),
             kept,
+            wrong_items: then.wrong_items(&problems),
             problems,
             paced,
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),

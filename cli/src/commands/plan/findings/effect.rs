@@ -1,6 +1,9 @@
 //! What happens to the objects of a namespace.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use kube::ResourceExt;
 use nsclass_shared::{api::Revision, identity::ObjectIdentity, scope::WatchedNamespace};
@@ -26,6 +29,9 @@ pub(crate) struct Effect {
     pub(crate) kept: Vec<Kept>,
     /// What cannot be applied because of the change.
     pub(crate) problems: Vec<String>,
+    /// For each problem that says that a manifest is wrong, the class and the index of its item.
+    #[serde(skip)]
+    pub(crate) wrong_items: BTreeMap<String, (String, usize)>,
     /// The class whose pace of removals applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) paced: Option<String>,

@@ -16,10 +16,7 @@ use kube::{
 use nsclass_shared::{
     api::NamespaceClass,
     class::finding::Finding,
-    class::{
-        missing::SelectorField,
-        schema::{Document as SchemaDocument, Schemas},
-    },
+    class::{missing::SelectorField, schema::Schemas},
     identity::ObjectIdentity,
     json::ApplyBody,
     scope::WatchedNamespace,
@@ -81,8 +78,8 @@ impl Files {
     }
 
     pub(crate) fn of(documents: Vec<Document>) -> Self {
-        let definitions: Vec<Value> = definitions(&documents).cloned().collect();
-        let schemas = definitions.iter().map(|crd| Arc::new(SchemaDocument::of_definition(crd))).collect();
+        let definitions: Vec<Value> = input::definitions(&documents).cloned().collect();
+        let schemas = input::defined_schemas(&documents);
         let mut files = Self { schemas, definitions, ..Self::default() };
         for document in documents {
             files.add(document);
@@ -231,12 +228,4 @@ impl Files {
         }
         Ok(notes)
     }
-}
-
-/// The CRDs, also those that are items of a class.
-fn definitions(documents: &[Document]) -> impl Iterator<Item = &Value> {
-    let classes = documents.iter().filter(|document| document.is_class());
-    let items = classes.filter_map(|class| class.value["spec"]["resources"].as_array()).flatten();
-    let objects = documents.iter().map(|document| &document.value).chain(items);
-    objects.filter(|object| object["kind"] == "CustomResourceDefinition")
 }

@@ -38,7 +38,10 @@ pub(super) fn joined(groups: &[Group]) -> Vec<Group> {
         }
         for (problems, names) in by_problems {
             let problems = problems.into_iter().cloned().collect();
-            joined.entry(Effect { changes: changes.clone(), problems, ..effect.clone() }).or_default().extend(names);
+            joined
+                .entry(Effect { changes: changes.clone(), problems, wrong_items: BTreeMap::new(), ..effect.clone() })
+                .or_default()
+                .extend(names);
         }
     }
 

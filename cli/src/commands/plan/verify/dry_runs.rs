@@ -77,6 +77,7 @@ pub(crate) struct Server {
 /// What the dry runs have found in one namespace.
 struct DryRuns {
     problems: Vec<String>,
+    wrong_items: BTreeMap<String, (String, usize)>,
     /// The objects that are deleted and created again.
     recreated: Vec<ObjectIdentity>,
     /// The objects that are released, each with the reason. Without dry runs, some of them seem to be deleted.
@@ -100,7 +101,7 @@ impl DryRuns {
 
     /// The effect in the namespace that was asked.
     fn added_to(self, effect: &Effect, namespace: &WatchedNamespace) -> Effect {
-        let mut effect = Effect { problems: self.problems, ..effect.clone() };
+        let mut effect = Effect { problems: self.problems, wrong_items: self.wrong_items, ..effect.clone() };
         for change in effect.changes.iter_mut().filter(|change| change.action == effect::Action::Delete) {
             if let Some((_, reason)) = self.released.iter().find(|(object, _)| change.is_of(object, namespace)) {
                 change.action = effect::Action::Release;
@@ -281,7 +282,14 @@ impl Server {
         let is_released = |object: &_| simulation.changes.get(object) == Some(&simulation::Change::Released);
         let released = simulation.decisions.iter().filter(|(object, _)| is_released(object));
         let released = released.map(|(object, decision)| (object.clone(), decision.reason())).collect();
-        DryRuns { problems: simulation.problems(), recreated, released, shared: shared.into_inner() }
+        let problems = simulation.problems();
+        DryRuns {
+            wrong_items: simulation.wrong_items(&problems),
+            problems,
+            recreated,
+            released,
+            shared: shared.into_inner(),
+        }
     }
 
     async fn answer(&self, step: &Step, cause: Cause<'_>, shared: &RefCell<SharedByObject>) -> Option<Outcome> {

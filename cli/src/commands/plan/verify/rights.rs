@@ -93,7 +93,7 @@ impl Controller {
 }
 
 fn blocked_item(class: String, message: String) -> BlockedItem {
-    BlockedItem { class, path: "spec".to_owned(), message }
+    BlockedItem { class, path: "spec".to_owned(), message, index: None }
 }
 
 /// The namespace and the name that the chart gives the account of the controller.
