@@ -1,5 +1,6 @@
-//! Hides what fills a Secret, in the spec of a class that is shown to people.
+//! The data of Secrets: how it is stored, and how it is hidden in the spec of a class that is shown to people.
 
+use data_encoding::BASE64;
 use serde_json::Value;
 
 /// Stands for a hidden value.
@@ -41,6 +42,21 @@ pub(crate) fn hide<'a>(specs: impl IntoIterator<Item = &'a mut Value>) {
 /// Whether a text has this variable, and not only one whose name begins with it.
 pub(crate) fn reads(text: &str, variable: &str) -> bool {
     text.match_indices(variable).any(|(at, _)| !text[at + variable.len()..].starts_with(char::is_alphanumeric))
+}
+
+/// The manifest, with the `stringData` of a Secret in `data`, as the API server stores it.
+pub(crate) fn with_encoded_data(manifest: &Value) -> Value {
+    let mut manifest = manifest.clone();
+    if manifest["kind"] == "Secret"
+        && let Some(Value::Object(texts)) = manifest.as_object_mut().and_then(|fields| fields.remove("stringData"))
+    {
+        let mut data = manifest["data"].as_object().cloned().unwrap_or_default();
+        for (key, text) in texts {
+            data.insert(key, BASE64.encode(text.as_str().unwrap_or_default().as_bytes()).into());
+        }
+        manifest["data"] = data.into();
+    }
+    manifest
 }
 
 fn take(value: &mut Value, readers: &mut String) {

@@ -43,6 +43,10 @@ impl Topic {
 
 /// The identity of a guardrail, and `None` for any other manifest.
 pub(crate) fn identity(manifest: &Value) -> Option<ObjectIdentity> {
+    identity_of_any_kind(manifest).filter(|object| Topic::of(object).is_some())
+}
+
+pub(crate) fn identity_of_any_kind(manifest: &Value) -> Option<ObjectIdentity> {
     let (group, _) = manifest["apiVersion"].as_str()?.split_once('/').unwrap_or_default();
     let namespace = manifest["metadata"]["namespace"].as_str().filter(|name| !name.is_empty());
     let mut object = ObjectIdentity {
@@ -54,7 +58,7 @@ pub(crate) fn identity(manifest: &Value) -> Option<ObjectIdentity> {
     if is_cluster_scoped(&object) {
         object.namespace = None;
     }
-    Topic::of(&object).is_some().then_some(object)
+    Some(object)
 }
 
 /// Whether the manifest says where its object is.

@@ -62,6 +62,8 @@ pub(crate) struct Cluster {
     pub(crate) unreadable_bindings: BTreeMap<String, String>,
     /// The guardrails that were listed, or the plain manifests of the base.
     pub(crate) objects: Objects,
+    /// The manifests of the base that name their namespace, of any kind.
+    pub(crate) manifests: Objects,
     /// Whether `objects` has every role binding that exists.
     pub(crate) has_all_role_bindings: bool,
     pub(crate) is_from_files: bool,
@@ -86,6 +88,8 @@ pub(crate) struct Edit {
     pub(crate) labelled: Option<(String, String)>,
     /// The plain guardrails of the files, changed or not. One without a manifest is deleted.
     pub(crate) objects: BTreeMap<ObjectIdentity, Option<Arc<Value>>>,
+    /// The manifests of the files that name their namespace, of any kind.
+    pub(crate) manifests: Objects,
 }
 
 impl Edit {

@@ -1,7 +1,8 @@
 //! Simulates the operator in every namespace, with and without the change.
 //!
 //! `namespace` compares one namespace, and `groups` joins the results. `states` compares the guardrails of all
-//! namespaces. `exceptions` compares what the operator leaves alone. `timing` repeats the comparison for parts of the
+//! namespaces. `exceptions` compares what the operator leaves alone, and `rivals` what the files have beside a class.
+//! `timing` repeats the comparison for parts of the
 //! change, each in the part of the cluster that `reach` finds. The other modules add notes.
 
 mod canaries;
@@ -11,6 +12,7 @@ mod keys;
 mod lists;
 pub(super) mod namespace;
 pub(super) mod reach;
+mod rivals;
 mod states;
 mod steps;
 pub(super) mod timing;
@@ -57,6 +59,7 @@ pub(super) fn in_any_order<'a>(input: &'a Input, files: &Files) -> Result<(Effec
     let (mut effects, next) = compared.map_err(|error| files.locate(error))?;
     effects.wrong_orders = timing::wrong_orders(cluster, edit, environment, existing, &effects, &next);
     timing::on_resume(cluster, edit, environment, existing, &mut effects);
+    effects.rivals = rivals::find(cluster, edit, [&next.with(&cluster.classes), &next]);
     effects.skipped.clone_from(&files.skipped);
     effects.removed_keys.clone_from(removed_keys);
     effects.notes.extend(manifests::warning(removed_keys));

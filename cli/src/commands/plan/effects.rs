@@ -59,6 +59,7 @@ pub(crate) struct Effects {
     pub(crate) wrong_orders: Vec<WrongOrder>,
     /// What exceptions do to the change.
     pub(crate) exceptions: ExceptionFindings,
+    pub(crate) rivals: Vec<Rival>,
     /// What else the comparison has to say.
     pub(crate) notes: Vec<String>,
 }
@@ -80,6 +81,14 @@ pub(crate) struct Permissions {
     #[serde(flatten)]
     pub(crate) shift: PermissionShift,
     pub(crate) namespaces: Vec<String>,
+}
+
+/// A manifest whose apply the operator undoes, because a class has the same object.
+#[derive(Clone, Debug)]
+pub(crate) struct Rival {
+    pub(crate) words: String,
+    /// Whether the change makes the two differ.
+    pub(crate) is_new: bool,
 }
 
 /// How many objects are taken over in how many namespaces, and how many of their fields change.

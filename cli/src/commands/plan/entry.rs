@@ -6,7 +6,8 @@ use crate::guardrails::object::Topic;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(crate) enum FailOn {
-    /// An object cannot be applied, or a class can reach it before its new exception does
+    /// An object cannot be applied, a class can reach it before its new exception does, or the operator would undo the
+    /// apply of its manifest
     Blocked,
     /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, --check
     /// finds that an object is deleted and created again, a namespace loses its Pod Security level, a subject loses a

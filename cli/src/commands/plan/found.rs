@@ -9,7 +9,7 @@ use nsclass_shared::{
 
 use super::{
     details::Details,
-    effects::{Effects, Group},
+    effects::{Effects, Group, Rival},
     entry::{Entry, FailOn, Found},
     findings::{access::Direction, network},
     summary,
@@ -18,6 +18,12 @@ use crate::alike::places;
 
 pub(super) fn entries(effects: &Effects, details: &Details) -> Vec<Entry> {
     let mut entries = blocked(effects, details);
+    for Rival { words, is_new } in &effects.rivals {
+        if *is_new {
+            entries.push(Entry::found(Found::Other, &[FailOn::Blocked], words.clone()));
+        }
+        entries.push(Entry::note(if *is_new { format!("blocked: {words}") } else { words.clone() }));
+    }
     entries.extend(all_of(Found::Other, FailOn::Removals, removals(effects)));
 
     let workloads = details.workloads.iter().map(|finding| format!("{}: {}", finding.namespace, finding.message));

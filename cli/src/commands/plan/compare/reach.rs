@@ -10,6 +10,7 @@ use nsclass_shared::{identity::ObjectIdentity, names::HOME_LABEL, scope::Watched
 
 use crate::{
     commands::plan::change::Cluster,
+    guardrails::Objects,
     preview::classes::{Classes, class_of},
 };
 
@@ -96,6 +97,7 @@ impl<'a> Reach<'a> {
             namespaces,
             has_all_role_bindings: *has_all_role_bindings,
             is_from_files: *is_from_files,
+            manifests: Objects::new(),
         }
     }
 

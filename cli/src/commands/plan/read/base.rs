@@ -30,7 +30,8 @@ pub(crate) fn read(request: &Request<'_>) -> Result<Base> {
     let new_namespaces = keys::set_in_files(&sides.new.keys, &old_namespaces, sides.new.namespaces()?);
     let mut cluster = rest::settle(sides.base.objects()?, &old_namespaces, &environment);
 
-    let mut edit = Edit { changed: sides.new.objects()?, ..Edit::default() };
+    cluster.manifests.clone_from(&sides.base.manifests);
+    let mut edit = Edit { changed: sides.new.objects()?, manifests: sides.new.manifests.clone(), ..Edit::default() };
     let pruned = edit.prune(&cluster.classes);
     let removed_namespaces = rest::apply_namespaces(&mut cluster, &mut edit, old_namespaces, new_namespaces);
     let removed_keys = manifests::removed(&cluster.namespaces, &edit.namespaces, &environment.settings.guarded);

@@ -18,6 +18,7 @@ pub(crate) async fn read(request: &Request<'_>, files: &Files, reader: &mut Read
         changed: files.objects()?,
         deleted: request.delete.to_vec(),
         labelled: request.labelled.clone(),
+        manifests: files.manifests.clone(),
         ..Edit::default()
     };
     if request.prune {

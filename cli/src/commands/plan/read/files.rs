@@ -24,7 +24,10 @@ use nsclass_shared::{
 use serde_json::{Value, json};
 
 use crate::{
-    guardrails::object::{self, Topic},
+    guardrails::{
+        Objects,
+        object::{self, Topic},
+    },
     input::{self, Document, Recursion, namespace_mistakes, schema},
     namespace_keys::{self, NamespaceKeys},
     output::print_warning,
@@ -40,6 +43,8 @@ pub(crate) struct Files {
     pub(crate) keys: BTreeMap<String, NamespaceKeys>,
     /// The guardrails that are no items. Several manifests can have one identity, above all without a namespace.
     pub(crate) plain: BTreeMap<ObjectIdentity, Vec<Arc<Value>>>,
+    /// All other objects that name their namespace, guardrails included.
+    pub(crate) manifests: Objects,
     /// The schemas of the CRDs, also of those that are items of a class.
     pub(crate) schemas: Schemas,
     /// These CRDs themselves.
@@ -128,12 +133,16 @@ impl Files {
     }
 
     fn add_other(&mut self, kind: String, manifest: Value) {
+        let manifest = Arc::new(manifest);
+        if let Some(object) = object::identity_of_any_kind(&manifest).filter(|object| object.namespace.is_some()) {
+            self.manifests.insert(object, manifest.clone());
+        }
         if let Some(object) = object::identity(&manifest) {
             let is_placed = object::is_placed(&object);
             let manifests = self.plain.entry(object).or_default();
-            let is_repeated = is_placed && manifests.last().is_some_and(|earlier| **earlier == manifest);
+            let is_repeated = is_placed && manifests.last().is_some_and(|earlier| *earlier == manifest);
             if !is_repeated {
-                manifests.push(Arc::new(manifest));
+                manifests.push(manifest);
             }
         }
         *self.skipped.entry(kind).or_default() += 1;
