@@ -11,17 +11,19 @@ use nsclass_reconcile::live::role_binding::is_role_binding;
 use nsclass_shared::{identity::ObjectIdentity, names::RENDERED_ANNOTATION, scope::WatchedNamespace, text::first_few};
 use serde_json::Value;
 
+use super::namespace::diff;
 use crate::{
     commands::plan::{
         change::{Cluster, Edit},
-        findings::exceptions::ExceptionFindings,
+        findings::exceptions::{ExceptedChange, ExceptionFindings},
     },
     guardrails::{
         grant::{Grant, is_role},
-        object::reduced,
+        object::{Topic, is_same, reduced},
         permissions::{Rules, in_words},
     },
     preview::classes::{Classes, class_of},
+    secrets::with_encoded_data,
 };
 
 type Manifests = BTreeMap<ObjectIdentity, Arc<Value>>;
@@ -34,6 +36,7 @@ pub(super) fn compare(
 ) -> (ExceptionFindings, BTreeSet<String>) {
     let mut found = ExceptionFindings::default();
     let mut needed_kinds = BTreeSet::new();
+    let mut changes: BTreeMap<(String, String), Vec<String>> = BTreeMap::new();
     for before in &cluster.namespaces {
         let relabelled = edit.relabel(before);
         let after = relabelled.as_ref().unwrap_or(before);
@@ -66,6 +69,14 @@ pub(super) fn compare(
             }
         }
 
+        let earlier = now.exceptions(before);
+        for object in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
+            let managed = old.get(object).filter(|_| !earlier.covers_object(object));
+            if let Some(diff) = change_by_manifest(object, managed, cluster, edit) {
+                changes.entry((object.readable(), diff)).or_default().push(name.clone());
+            }
+        }
+
         // A namespace that gets its first class with its exceptions has no edit.
         let had_class = class_of(&now.labelled(before)).is_some();
         let objects: BTreeSet<&ObjectIdentity> = old.keys().chain(new.keys()).collect();
@@ -82,7 +93,34 @@ pub(super) fn compare(
             }
         }
     }
+
+    let changes = changes.into_iter().map(|((object, diff), namespaces)| ExceptedChange { object, namespaces, diff });
+    found.changes = changes.collect();
     (found, needed_kinds)
+}
+
+/// What the manifest of an excepted object changes. `managed` is the object of the class, if it had no exception before.
+fn change_by_manifest(
+    object: &ObjectIdentity,
+    managed: Option<&Arc<Value>>,
+    cluster: &Cluster,
+    edit: &Edit,
+) -> Option<String> {
+    let new = edit.manifests.get(object)?;
+    let old = managed.or(cluster.manifests.get(object)).or(cluster.objects.get(object))?;
+    if Topic::of(object).is_some() && is_same(object, Some(old), Some(new)) {
+        return None;
+    }
+
+    let [old, new] = [old, new].map(|manifest| {
+        let mut content = with_encoded_data(manifest);
+        if let Some(fields) = content.as_object_mut() {
+            fields.retain(|field, _| !["apiVersion", "metadata", "status"].contains(&field.as_str()));
+            fields.insert("kind".to_owned(), object.kind.as_str().into());
+        }
+        content
+    });
+    (old != new).then(|| diff(old, new))
 }
 
 /// What the class would give an excepted object, before and after the change.

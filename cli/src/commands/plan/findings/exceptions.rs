@@ -19,11 +19,21 @@ pub(crate) struct ExceptionFindings {
     /// The access that the edit takes away and that these objects keep, or may keep, in words.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) kept_access: BTreeMap<String, BTreeSet<String>>,
+    /// What the manifests in the files change in excepted objects.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) changes: Vec<ExceptedChange>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct ExceptedChange {
+    pub(crate) object: String,
+    pub(crate) namespaces: Vec<String>,
+    pub(crate) diff: String,
 }
 
 impl ExceptionFindings {
     pub(crate) fn is_empty(&self) -> bool {
-        self.too_late.is_empty() && self.not_reached.is_empty()
+        self.too_late.is_empty() && self.not_reached.is_empty() && self.changes.is_empty()
     }
 
     pub(crate) fn blocked(&self) -> impl Iterator<Item = String> {

@@ -10,11 +10,13 @@ use nsclass_shared::text::{counted, few, first_few};
 
 use super::{Report, variants};
 use crate::{
+    alike::places,
     commands::plan::{
         details::Asked,
         effects::{Adoption, Effects, Group},
         findings::{
             effect::{Change, EarlierRevision, Effect},
+            exceptions::ExceptedChange,
             network, workloads,
         },
         read::DEFAULT_SETTINGS,
@@ -70,6 +72,7 @@ fn with_groups(report: &Report, groups: &[Group], markdown: bool, most_groups: u
 
     lines.extend(layout.findings(report));
     lines.extend(layout.groups(groups, most_groups));
+    lines.extend(layout.excepted_changes(&report.effects.exceptions.changes, most_groups));
     lines.extend(layout.blocked_items(report));
     lines.extend(conclusion(report, &layout));
     lines.join("\n")
@@ -182,6 +185,24 @@ impl Layout<'_> {
             lines
                 .push(format!("Not shown: {} with {count}. To see them, add --all.\n", counted(hidden.len(), "group")));
         }
+        lines
+    }
+
+    fn excepted_changes(&self, changes: &[ExceptedChange], most: usize) -> Vec<String> {
+        if changes.is_empty() {
+            return Vec::new();
+        }
+
+        let bullet = if self.markdown { "- " } else { "  " };
+        let mut lines = vec![format!("{}\n", self.heading("Excepted objects that the files change"))];
+        for ExceptedChange { object, namespaces, diff } in changes.iter().take(most) {
+            lines.push(format!("{bullet}{} in {}", (self.text)(object), places(namespaces)));
+            lines.extend(self.diff(diff));
+        }
+        if changes.len() > most {
+            lines.push(format!("{bullet}and {} more; to see them, add --all", changes.len() - most));
+        }
+        lines.push(String::new());
         lines
     }
 
