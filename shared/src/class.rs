@@ -51,6 +51,7 @@ mod size;
 pub mod skipped;
 pub mod template;
 mod trust;
+pub mod unknown_keys;
 pub mod validate;
 pub mod value_rules;
 pub mod variables;

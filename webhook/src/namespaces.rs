@@ -99,6 +99,7 @@ enum Mistake {
     Slip(Slip),
     Exception(UnmatchedException),
     EndOfException(String),
+    UnknownKey(String),
 }
 
 /// Compares the keys of a namespace with the stored classes, without a request to the API server.
@@ -166,6 +167,8 @@ fn find_mistakes(
     mistakes.extend(catalog.unmatched_exceptions(class, namespace, annotations).into_iter().map(Mistake::Exception));
     let ends = [unreadable_ends(annotations), passed_ends(annotations, jiff::Timestamp::now())];
     mistakes.extend(ends.into_iter().flatten().map(Mistake::EndOfException));
+    let unknown_keys = catalog.unknown_keys(class, labels, annotations, &settings.guarded);
+    mistakes.extend(unknown_keys.into_iter().map(|unknown| Mistake::UnknownKey(unknown.words)));
     mistakes
 }
 
@@ -178,7 +181,7 @@ fn warnings(namespace: &str, mistakes: &[Mistake]) -> Vec<String> {
             Mistake::BadValue(problem) => format!("{problem}; {advice}"),
             Mistake::Slip(slip) => slip.to_string(),
             Mistake::Exception(exception) => exception.to_string(),
-            Mistake::EndOfException(problem) => problem.clone(),
+            Mistake::EndOfException(problem) | Mistake::UnknownKey(problem) => problem.clone(),
         });
     }
 

@@ -217,6 +217,10 @@ impl<'a> Classes<'a> {
         }
     }
 
+    pub(crate) fn settings(&self) -> &Settings {
+        &self.environment.settings
+    }
+
     pub(crate) fn is_in_scope(&self, namespace: &WatchedNamespace) -> bool {
         self.environment.scope(namespace) == Verdict::InScope
     }

@@ -13,12 +13,14 @@ use nsclass_shared::{
     api::Host,
     class::{
         CompiledClass,
+        exception::UnmatchedException,
         finding::Finding,
         guarded::GuardedKeys,
         keys::{ClassKeys, KeyCatalog, Slip},
         review::wrong_default_levels,
         schema::Schemas,
         template::Variable,
+        unknown_keys::UnknownKey,
         value_rules,
         variables::Variables,
     },
@@ -51,6 +53,14 @@ impl ReadKeys {
 
     pub(crate) fn unread(&self, class: &str, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Vec<Variable> {
         KeyCatalog::from_iter(&self.0).unread_keys(class, namespace.labels(), namespace.annotations(), guarded)
+    }
+
+    pub(crate) fn unknown(&self, class: &str, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Vec<UnknownKey> {
+        KeyCatalog::from_iter(&self.0).unknown_keys(class, namespace.labels(), namespace.annotations(), guarded)
+    }
+
+    pub(crate) fn unmatched_exceptions(&self, class: &str, namespace: &WatchedNamespace) -> Vec<UnmatchedException> {
+        KeyCatalog::from_iter(&self.0).unmatched_exceptions(class, &namespace.name_any(), namespace.annotations())
     }
 
     pub(crate) fn reads(&self, class: &str, key: &str) -> bool {

@@ -31,7 +31,7 @@ use nsclass_shared::{
     },
     config::{Config, Settings},
     identity::Gvk,
-    names::{CLASS_LABEL, EXCEPT_UNTIL_ANNOTATION, GUARDED_PREFIX},
+    names::{CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, GUARDED_PREFIX},
     scope::WatchedNamespace,
     text::nearest,
 };
@@ -368,6 +368,12 @@ impl<'a> Run<'a> {
         };
         for slip in self.keys.slips(name, namespace, guarded) {
             warn(slip.key.key().unwrap_or_default(), &slip.to_string());
+        }
+        for unknown in self.keys.unknown(name, namespace, guarded) {
+            warn(&unknown.key, &unknown.words);
+        }
+        for exception in self.keys.unmatched_exceptions(name, namespace) {
+            self.note(&format!("{}{prefix}{exception}", self.place(document, Some(EXCEPT_ANNOTATION))));
         }
         if self.mode.is_validate() && class.has_inputs() {
             for key in self.keys.unread(name, namespace, guarded).iter().filter_map(|key| key.key()) {

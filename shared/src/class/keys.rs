@@ -21,6 +21,7 @@ use super::{
     inputs::{self, BadValue},
     render,
     template::{Input, Operand, Template, Variable},
+    unknown_keys::{self, UnknownKey},
     variables::Variables,
 };
 use crate::{
@@ -203,6 +204,17 @@ impl<'c> KeyCatalog<'c> {
         }
         let unread_keys = self.unread(class, labels, annotations, guarded).into_iter();
         unread_keys.filter_map(|(key, slip)| slip.is_none().then_some(key)).collect()
+    }
+
+    /// Its keys under `nsclass.io/` that neither the operator nor a class reads.
+    pub fn unknown_keys(
+        &self,
+        class: &str,
+        labels: &KeyValues,
+        annotations: &KeyValues,
+        guarded: &GuardedKeys,
+    ) -> Vec<UnknownKey> {
+        unknown_keys::find(labels, annotations, |key| self.reads(class, key) || guarded.selects_scope(key))
     }
 
     /// Whether the class, or one that it includes, reads a label or an annotation with this key.

@@ -20,6 +20,11 @@ pub(super) fn notes(
     is_named: bool,
 ) -> Vec<String> {
     let mut notes: Vec<String> = next.slips(new).iter().map(ToString::to_string).collect();
+    if let Some(class) = class_of(new) {
+        let unknown_keys = next.keys().unknown(class, new, &next.settings().guarded);
+        notes.extend(unknown_keys.into_iter().map(|unknown| unknown.words));
+        notes.extend(next.keys().unmatched_exceptions(class, new).iter().map(ToString::to_string));
+    }
     if let Some(class) = class_of(new).filter(|class| class_of(old) == Some(class)) {
         let unread = next.unread_keys(new);
         let dropped = unread.iter().filter_map(Variable::key).filter(|key| now.keys().reads(class, key));
