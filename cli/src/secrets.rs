@@ -1,10 +1,9 @@
 //! The data of Secrets: how it is stored, and how it is hidden in the spec of a class that is shown to people.
 
 use data_encoding::BASE64;
+use nsclass_shared::class::secret_values::HIDDEN;
 use serde_json::Value;
 
-/// Stands for a hidden value.
-pub(crate) const HIDDEN: &str = "***";
 /// The fields of a Secret that hold its data.
 pub(crate) const DATA_FIELDS: [&str; 2] = ["data", "stringData"];
 
@@ -40,7 +39,7 @@ pub(crate) fn hide<'a>(specs: impl IntoIterator<Item = &'a mut Value>) {
 }
 
 /// Whether a text has this variable, and not only one whose name begins with it.
-pub(crate) fn reads(text: &str, variable: &str) -> bool {
+fn reads(text: &str, variable: &str) -> bool {
     text.match_indices(variable).any(|(at, _)| !text[at + variable.len()..].starts_with(char::is_alphanumeric))
 }
 

@@ -44,6 +44,7 @@ pub mod rights;
 mod roles;
 mod rollout_source;
 pub mod schema;
+pub mod secret_values;
 pub mod selection;
 mod settings;
 mod shared_name;

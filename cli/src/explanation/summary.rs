@@ -1,6 +1,6 @@
 //! What there is to say about a namespace, for the terminal and the dashboard.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use k8s_openapi::{api::core::v1::Event, apimachinery::pkg::apis::meta::v1::Condition};
@@ -12,9 +12,9 @@ use nsclass_reconcile::{
 };
 use nsclass_shared::{
     api::{BindingStatus, Exception, InventoryEntry, Revision, conditions, get_condition},
-    class::{CompiledClass, CompiledItem, inputs::InputValue, skipped::Skipped},
+    class::{CompiledClass, inputs::InputValue, skipped::Skipped},
     identity::ObjectIdentity,
-    names::{CLASS_LABEL, SELECTED_ANNOTATION},
+    names::{CLASS_LABEL, GUARDED_PREFIX, SELECTED_ANNOTATION},
     reason::Reason,
     scope::WatchedNamespace,
 };
@@ -37,7 +37,6 @@ use crate::{
         reader::Reader,
         simulation::Simulation,
     },
-    secrets,
 };
 
 /// Why a namespace has its objects, and what is wrong with them.
@@ -55,8 +54,8 @@ pub(crate) struct Explanation {
     /// When all objects are removed.
     pub(crate) removal: Option<Timestamp>,
     pub(crate) inputs: Vec<InputValue>,
-    /// The templates in the data of the Secrets of its class.
-    secret_templates: String,
+    /// The keys that the data of the Secrets of its class reads.
+    keys_of_secrets: BTreeSet<String>,
     /// As `nsclass audit` shows them. `None` if the user cannot see the namespace.
     pub(crate) guardrails: Option<Verdicts>,
     pub(crate) access: Table<Grant>,
@@ -133,7 +132,7 @@ impl Explanation {
 
     /// Whether the data of a Secret reads this input.
     pub(crate) fn fills_secret(&self, input: &InputValue) -> bool {
-        secrets::reads(&self.secret_templates, &format!(".Inputs.{}", input.name))
+        self.keys_of_secrets.contains(&format!("{GUARDED_PREFIX}{}", input.name))
     }
 
     /// Whether it requests a class, or still has objects of one.
@@ -210,7 +209,7 @@ impl Seen {
         let home = self.home.map(|home| classes.with_revisions(&home));
 
         Explanation {
-            secret_templates: version.as_ref().map(secret_templates).unwrap_or_default(),
+            keys_of_secrets: version.as_ref().map(keys_of_secrets).unwrap_or_default(),
             name: self.name,
             class: namespace.map(choice),
             class_name: requested_class.map(str::to_owned),
@@ -351,12 +350,9 @@ fn inputs(version: &Version, namespace: &WatchedNamespace, classes: &Classes<'_>
     inputs
 }
 
-fn secret_templates(version: &Version) -> String {
-    let items = version.class().into_iter().flat_map(CompiledClass::items);
-    let leaves = items.filter(|item| item.gvk().kind == "Secret").flat_map(CompiledItem::leaves);
-    let of_data =
-        leaves.filter(|leaf| secrets::DATA_FIELDS.iter().any(|field| leaf.path.to_string().starts_with(field)));
-    of_data.map(|leaf| leaf.template.to_string()).collect::<Vec<_>>().join(" ")
+fn keys_of_secrets(version: &Version) -> BTreeSet<String> {
+    let keys = version.class().into_iter().flat_map(CompiledClass::keys_of_secrets);
+    keys.filter_map(|key| key.key()).map(str::to_owned).collect()
 }
 
 /// The class of a namespace, and who chose it.

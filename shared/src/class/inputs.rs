@@ -6,13 +6,14 @@
 
 mod declare;
 
-use std::{fmt, sync::Arc};
+use std::{cell::LazyCell, fmt, sync::Arc};
 
 use super::{
     CompiledClass,
     finding::{Finding, Reason},
     list,
     path::FieldPath,
+    secret_values::SecretValues,
     template::{Cast, Input},
     variables::Variables,
 };
@@ -121,12 +122,23 @@ impl CompiledClass<'_> {
             source: input.source(variables),
             bad: input.check(variables),
         };
-        self.inputs.iter().map(value).collect()
+        let mut values: Vec<InputValue> = self.inputs.iter().map(value).collect();
+        self.hide_secret_values(values.iter_mut().filter_map(|value| value.bad.as_mut()), variables);
+        values
     }
 
     /// The keys of a namespace that do not fit these inputs. The namespace is not ready while there is one.
     pub fn bad_values(&self, variables: &Variables<'_>) -> Vec<BadValue> {
-        bad_values(self.inputs.iter().map(|used| &used.input), variables)
+        let mut all = bad_values(self.inputs.iter().map(|used| &used.input), variables);
+        self.hide_secret_values(&mut all, variables);
+        all
+    }
+
+    fn hide_secret_values<'b>(&self, all: impl IntoIterator<Item = &'b mut BadValue>, variables: &Variables<'_>) {
+        let secrets = LazyCell::new(|| SecretValues::of([self], variables));
+        for bad in all {
+            bad.problem = secrets.hide(&bad.problem);
+        }
     }
 
     /// Whether it accepts the value that a namespace has for an input of another revision or class.

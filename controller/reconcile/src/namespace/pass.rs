@@ -229,6 +229,7 @@ impl<C> Pass<'_, C> {
             }
             Some(target) => (reason, format!("in namespace {target}: {message}")),
         };
+        let message = self.situation.keys.secrets.hide(&message);
         self.progress.report.failures.push(Failure { object: object.cloned(), reason, message });
     }
 }

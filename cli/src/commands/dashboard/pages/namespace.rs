@@ -6,7 +6,7 @@ use anyhow::Result;
 use k8s_openapi::api::core::v1::Event;
 use maud::{Markup, html};
 use nsclass_reconcile::object::Failure;
-use nsclass_shared::class::inputs::InputValue;
+use nsclass_shared::class::{inputs::InputValue, secret_values::HIDDEN};
 
 use super::{
     super::{
@@ -151,7 +151,7 @@ fn inputs(explanation: &Explanation) -> Markup {
                         (icon(if bad.is_some() { "failing" } else if is_empty { "unknown" } else { "ready" }))
                         strong { (name) }
                         @if is_empty { span { "empty" } } @else if let Some(value) = value {
-                            code { @if explanation.fills_secret(input) { (crate::secrets::HIDDEN) } @else { (value) } }
+                            code { @if explanation.fills_secret(input) { (HIDDEN) } @else { (value) } }
                         }
                         span.soft { (description) }
                         span.kind { (source) }
@@ -258,6 +258,7 @@ fn event(view: &View<'_>, event: &Event) -> Markup {
 mod tests {
     use nsclass_reconcile::namespace::failure_message;
     use nsclass_shared::{
+        class::secret_values::HIDDEN,
         identity::{GroupKind, ObjectIdentity},
         reason::Reason,
     };

@@ -62,7 +62,10 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<ReadResult
     // An object with our marks shows that the namespace once had a binding.
     let has_found_objects = observed.binding.is_none() && lost.iter().any(|object| is_ours(&object.identity));
     pass.progress.report.lost |= has_found_objects || search_is_due(observed, pass.intent());
-    pass.progress.report.failures.extend(known_problems(situation, pass.intent()));
+    for mut problem in known_problems(situation, pass.intent()) {
+        problem.message = situation.keys.secrets.hide(&problem.message);
+        pass.progress.report.failures.push(problem);
+    }
     Ok(found)
 }
 

@@ -9,8 +9,10 @@ use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
     api::InventoryEntry,
     class::{
+        CompiledClass,
         inputs::BadValue,
         keys::{ClassKeys, KeyCatalog, Slip, lagging_keys},
+        secret_values::SecretValues,
         template::Variable,
         variables::Variables,
     },
@@ -30,6 +32,8 @@ pub(crate) struct Keys {
     pub(crate) unchanged: BTreeMap<String, String>,
     /// The keys that do not fit the inputs of the class (class.md C121).
     pub(crate) bad_values: Vec<BadValue>,
+    /// What no message may quote.
+    pub(crate) secrets: SecretValues,
     /// The keys that look mistyped (class.md C123).
     pub(crate) slips: Vec<Slip>,
     /// The level of Pod Security that the namespace enforces.
@@ -43,7 +47,11 @@ pub(crate) struct Keys {
 
 impl Keys {
     /// The bad values `of_requested` class take precedence over those of the own revision.
-    pub(crate) fn of(managed: Managed<'_>, of_requested: Vec<BadValue>) -> Self {
+    pub(crate) fn of(
+        managed: Managed<'_>,
+        requested: Option<&CompiledClass<'static>>,
+        of_requested: Vec<BadValue>,
+    ) -> Self {
         let Managed { namespace, target, class, .. } = managed;
         let today = managed.today();
         let (unchanged, has_changed) = compare(managed, &today);
@@ -66,6 +74,7 @@ impl Keys {
             has_changed,
             unchanged,
             bad_values: bad_values.into_iter().map(with_cause).collect(),
+            secrets: SecretValues::of(class.into_iter().chain(requested), &today),
             slips: slips(managed),
             pod_security: target.labels.get(POD_SECURITY_LABEL).cloned(),
             home: home.cloned(),

@@ -81,7 +81,7 @@ impl Wanted<'_> {
             observed: &observed,
             class,
         });
-        let keys = managed.map(|managed| Keys::of(managed, requested.bad_values)).unwrap_or_default();
+        let keys = managed.map(|managed| Keys::of(managed, self.class(), requested.bad_values)).unwrap_or_default();
         let leftovers = managed.map(Leftovers::of).unwrap_or_default();
 
         let created = subject.namespace.and_then(|namespace| Some(namespace.creation_timestamp()?.0));
