@@ -40,6 +40,7 @@ use effects::{Effects, FromFiles};
 use entry::{Entry, FailOn, notes};
 use read::{Request, files::Files};
 use report::{Report, json::Json, print};
+use verdict::Accept;
 use verify::{cluster::Verified, dry_runs::Check};
 
 #[derive(Debug, ClapArgs)]
@@ -68,6 +69,9 @@ Examples:
 
   # For a pipeline, if the directory has all classes
   nsclass plan -R -f classes/ --prune --fail-on blocked,removals,losses
+
+  # The same, after a reviewer has accepted the losses
+  nsclass plan -R -f classes/ --prune --fail-on blocked,losses --accept losses
 
   # Fail if the change would stop workloads
   nsclass plan -f classes/ --check --fail-on workloads
@@ -127,6 +131,9 @@ pub(crate) struct Plan {
     /// Exit with 3 if the plan has one of these, and with 0 for other changes
     #[arg(long, value_enum, value_name = "WHAT", value_delimiter = ',')]
     fail_on: Vec<FailOn>,
+    /// Pass what was found or not checked for these values of --fail-on, and print it as accepted; never blocked, or a cut
+    #[arg(long, value_enum, value_name = "WHAT", value_delimiter = ',', requires = "fail_on")]
+    accept: Vec<Accept>,
     /// Show all groups of a large plan, and whole differences
     #[arg(long)]
     all: bool,
@@ -169,14 +176,14 @@ struct Checked {
 }
 
 impl Checked {
-    fn into_report(self, fail_on: &[FailOn]) -> Report {
+    fn into_report(self, fail_on: &[FailOn], accept: &[Accept]) -> Report {
         let Self { effects, mut details, entries } = self;
         details.blocked_items.sort_by(|a, b| a.class.cmp(&b.class));
 
         let mut all = found::entries(&effects, &details);
         all.extend(notes(effects.notes.clone()));
         all.extend(entries);
-        Report { verdict: verdict::decide(&all, fail_on), effects, details, entries: all }
+        Report { verdict: verdict::decide(&all, fail_on, accept), effects, details, entries: all }
     }
 }
 
@@ -190,7 +197,7 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     };
     let paths = [command.base.as_slice(), &command.files].concat();
     checked.entries.extend(notes(crate::input::notes_on_unread_files(&paths, command.recursion)));
-    let report = checked.into_report(&command.fail_on);
+    let report = checked.into_report(&command.fail_on, &command.accept);
 
     match command.output {
         Format::Text => out.line(print::readable(&report, false, command.all, out))?,

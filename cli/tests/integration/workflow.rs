@@ -50,40 +50,40 @@ impl Repository {
         command
     }
 
-    /// Whether the job passes without the label, and with it. Both summaries must have the words.
+    /// Whether the job passes without labels, and with all. Both summaries must have the words.
     #[track_caller]
     fn passes(&self, words: &str) -> [bool; 2] {
+        ["", ALL_LABELS].map(|labels| self.passes_with(labels, words))
+    }
+
+    #[track_caller]
+    fn passes_with(&self, labels: &str, words: &str) -> bool {
         let workflow = fs::read_to_string(format!("{EXAMPLE}/workflow.yaml")).unwrap();
         let workflow: Value = serde_saphyr::from_str(&workflow).unwrap();
         let script = workflow["jobs"]["plan"]["steps"][3]["run"].as_str().unwrap();
         let default_build = workflow["jobs"]["plan"]["strategy"]["matrix"]["include"][0]["build"].as_str().unwrap();
-        let mut names_label = false;
-        let passes = ["false", "true"].map(|accepted| {
-            let runner = tempdir().unwrap();
-            let summary = runner.path().join("summary");
-            let mut job = self.shell(script);
-            job.env("RUNNER_TEMP", runner.path()).env("GITHUB_STEP_SUMMARY", &summary).env("ACCEPTED", accepted);
-            job.env("BUILD", self.build.as_deref().unwrap_or(default_build)).env("SAMPLES", self.samples);
-            let output = job.output().unwrap();
+        let runner = tempdir().unwrap();
+        let summary = runner.path().join("summary");
+        let mut job = self.shell(script);
+        job.env("RUNNER_TEMP", runner.path()).env("GITHUB_STEP_SUMMARY", &summary).env("LABELS", labels);
+        job.env("BUILD", self.build.as_deref().unwrap_or(default_build)).env("SAMPLES", self.samples);
+        let output = job.output().unwrap();
 
-            let summary = fs::read_to_string(summary).unwrap().replace('\\', "");
-            assert!(summary.contains(words), "{output:?}");
-            assert!(output.status.success() || !summary.trim_start().starts_with("- **Passed"), "{summary}");
-            names_label |= summary.contains("add the label accept-losses");
+        let summary = fs::read_to_string(summary).unwrap().replace('\\', "");
+        assert!(summary.contains(words), "{output:?}");
+        assert_eq!(summary.starts_with("**Failed**"), !output.status.success(), "{summary}");
 
-            let log = String::from_utf8_lossy(&output.stdout);
-            let token = log.lines().next().unwrap().strip_prefix("::stop-commands::").unwrap();
-            assert!(
-                token.len() == 32 && log.ends_with(&format!("::{token}::\n")) && output.stderr.is_empty(),
-                "{output:?}"
-            );
-            output.status.success()
-        });
-        assert_eq!(names_label, passes == [false, true], "the summary names the label exactly if it helps");
-        passes
+        let log = String::from_utf8_lossy(&output.stdout);
+        let token = log.lines().next().unwrap().strip_prefix("::stop-commands::").unwrap();
+        assert!(
+            token.len() == 32 && log.ends_with(&format!("::{token}::\n")) && output.stderr.is_empty(),
+            "{output:?}"
+        );
+        output.status.success()
     }
 }
 
+const ALL_LABELS: &str = "accept-losses,accept-namespaces,accept-removals,accept-workloads";
 const OLD: &str = r#"cp -R "$EXAMPLE"/old/* ."#;
 const NEW: &str = r#"cp -R "$EXAMPLE"/new/* ."#;
 
@@ -92,7 +92,7 @@ fn edit_class(substitution: &str) -> String {
 }
 
 #[test]
-fn c134_the_label_accepts_losses_but_no_mistake_and_no_cut() {
+fn c134_the_labels_accept_losses_but_no_mistake_and_no_cut() {
     for (change, words, expected) in [
         (edit_class("s/{ port: 8080 }/&, { port: 8443 }/"), "gain ingress", [true, true]),
         (NEW.to_owned(), "loses ClusterRole admin", [false, true]),
@@ -101,6 +101,15 @@ fn c134_the_label_accepts_losses_but_no_mistake_and_no_cut() {
     ] {
         assert_eq!(Repository::merging(OLD, &change).passes(words), expected, "{change}");
     }
+}
+
+#[test]
+fn c142_only_its_own_label_accepts_a_deleted_namespace() {
+    let base = format!("{OLD}; sed 's/name: shop/name: gone/' namespaces/shop.yaml >namespaces/gone.yaml");
+    let repository = Repository::merging(&base, "rm namespaces/gone.yaml");
+
+    assert!(!repository.passes_with("accept-losses,accept-removals,not-accept-namespaces", "also accept namespaces"));
+    assert!(repository.passes_with("accept-namespaces,accept-removals", "Accepted (removals)"));
 }
 
 #[test]
@@ -178,7 +187,7 @@ fn c142_the_summary_says_why_the_job_fails() {
     };
     let base = format!("{OLD}; {}", namespace(""));
     for (change, words, expected) in [
-        (namespace("pod-security.kubernetes.io/enforce: restricted"), "Not checked (workloads)", [false, true]),
+        (namespace("pod-security.kubernetes.io/enforce: restricted"), "(workloads)", [false, true]),
         (namespace("nsclass.io/class: web-team"), "nsclass.io/class", [false, false]),
         ("rm -r namespaces".to_owned(), "cannot build the files", [false, false]),
     ] {

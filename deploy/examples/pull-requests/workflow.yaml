@@ -58,115 +58,58 @@ jobs:
         env:
           BUILD: ${{ matrix.build }}
           SAMPLES: ${{ matrix.samples }}
-          # Only the run that the label starts accepts anything. After a further push or label, remove it and add it again.
+          # Only a run that an accept- label starts accepts anything, and then all such labels that are set.
           # A merge queue has no labels, and its pull requests have passed. It fails only for mistakes and cuts.
-          ACCEPTED: ${{ github.event_name == 'merge_group' || (github.event.action == 'labeled' && github.event.label.name == 'accept-losses') }}
+          LABELS: ${{ github.event.action == 'labeled' && startsWith(github.event.label.name, 'accept-') && join(github.event.pull_request.labels.*.name) || '' }}
           QUEUE_BASE: ${{ github.event.merge_group.base_sha }}
         run: |
           # The log shows text from the pull request, which the runner must not take for its own commands.
           token=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
           echo "::stop-commands::$token"
           exec 2>&1
-
-          # One plan can pass before another fails, so the summary is written last.
-          report=$RUNNER_TEMP/report
-          : >"$report"
+          work=$RUNNER_TEMP status=0 base=${QUEUE_BASE:-HEAD^1}
           finish() {
-            if [ "$1" != 0 ] && [[ $(grep -m1 -F '**' "$report") == '- **Passed'* ]]; then
-              echo "**Failed**: the first plan passes, but a later check does not. See below." >>"$GITHUB_STEP_SUMMARY"
-            fi
-            cat "$report" >>"$GITHUB_STEP_SUMMARY"
+            [ "$1" = 0 ] || echo "**Failed**. To accept what you intend, add the label accept-removals, accept-namespaces, accept-losses or accept-workloads. No label accepts a mistake or a cut." >>"$GITHUB_STEP_SUMMARY"
+            tee -a "$GITHUB_STEP_SUMMARY" <"$work/report"
             echo "::$token::"
           }
+          : >"$work/report"
           trap 'finish $?' EXIT
 
-          base_commit=${QUEUE_BASE:-HEAD^1}
-          base=$RUNNER_TEMP/base
-          git worktree add --quiet --force --detach "$base" "$base_commit"
-
-          say() {
-            printf '\n%s\n\n' "$1" | tee -a "$report"
-          }
+          # Files never show the whole network, so only a cut fails that check.
+          accept=network
+          for value in removals namespaces losses workloads; do
+            if [[ -n ${QUEUE_BASE:-} || ,$LABELS, == *,accept-$value,* ]]; then accept+=,$value; fi
+          done
 
           # The indentation keeps the errors from being read as Markdown.
-          errors=$RUNNER_TEMP/errors
-          show_errors() {
-            say "$1"
-            sed -n '1,100s/^/    /p' "$errors" >>"$report"
-            cat "$errors"
-          }
-
-          # build CHECKOUT FOLDER
-          build() {
-            mkdir "$2"
-            (cd "$1" && OUT=$2 bash -euo pipefail -c "${BUILD:?}") </dev/null 2>"$errors"
-          }
-
-          has_mistake=false
-          needs_label=false
-          conclude() {
-            if $has_mistake; then exit 1; fi
-            if $needs_label && [ "$ACCEPTED" != true ]; then
-              say "**If you intend this change, add the label accept-losses.** If the pull request has it, remove it and add it again."
-              exit 1
-            fi
-            exit 0
+          say() { { printf '\n%s\n\n' "$1"; sed -n '1,100s/^/    /p' "$work/errors"; } >>"$work/report"; }
+          build() { mkdir "$2" && (cd "$1" && OUT=$2 bash -euo pipefail -c "${BUILD:?}") </dev/null 2>"$work/errors"; }
+          plan() {
+            nsclass plan --base "$work/old" "${new[@]}" "$@" --accept "$accept" -o markdown >>"$work/report" 2>"$work/errors" || { status=1; say ""; }
           }
 
           # Add --config and --api-resources to this list if your classes need them.
-          new=(-R -f "$RUNNER_TEMP/new")
-          if ! build . "$RUNNER_TEMP/new"; then
-            show_errors "**Failed**: the commands cannot build the files. No label accepts that."
-            exit 1
-          fi
-          samples=${SAMPLES:-}
-          if ! nsclass validate "${new[@]}" ${samples:+-f "$samples"} >"$errors" 2>&1; then
-            has_mistake=true
-            show_errors "**Failed**: the files are not valid. No label accepts that."
-          else
-            cat "$errors"
-          fi
+          new=(-R -f "$work/new")
+          build . "$work/new" || { say "The commands cannot build the files."; exit 1; }
+          nsclass validate "${new[@]}" ${SAMPLES:+-f "$SAMPLES"} 2>"$work/errors" || { status=1; say "The files are not valid."; }
 
           # A broken base must not keep a pull request from repairing it.
-          if ! build "$base" "$RUNNER_TEMP/old" || ! grep -Rqs NamespaceClass "$RUNNER_TEMP/old"; then
-            needs_label=true
-            show_errors "**Not checked**: the commands cannot build the base, or it has no classes. So the files were only validated."
-            conclude
+          git worktree add --quiet --force --detach "$work/base" "$base"
+          if ! build "$work/base" "$work/old" || ! grep -Rqs NamespaceClass "$work/old"; then
+            say "**Not checked**: the commands cannot build the base, or it has no classes. So the files were only validated, and this needs all four labels."
+            [ "$accept" = network,removals,namespaces,losses,workloads ] || status=1
+            exit "$status"
           fi
 
-          # Exit code 3 is a cut. Exit code 2 says only that files do not show the whole network.
-          fail_for_a_cut() {
-            local network=0
-            nsclass plan "$@" --fail-on network >/dev/null 2>&1 || network=$?
-            if [ "$network" = 3 ]; then
-              say "**Failed**: the change cuts traffic. No label accepts that."
-              has_mistake=true
-            fi
-          }
+          checks=removals,losses,workloads,network
+          plan --fail-on "blocked,$checks" ${SAMPLES:+--base "$SAMPLES" -f "$SAMPLES"}
 
-          # The summary gets the short plan, and the log gets all of it. Fails if the plan fails, or something is blocked.
-          plan() {
-            local summary
-            fail_for_a_cut "$@"
-            summary=$(nsclass plan "$@" --fail-on blocked,removals,losses,workloads -o markdown 2>"$errors") || needs_label=true
-            if [ -z "$summary" ]; then
-              show_errors "**Failed**: the files cannot be planned."
-              return 1
-            fi
-            printf '\n%s\n' "$summary" >>"$report"
-            nsclass plan "$@" --fail-on blocked,removals,losses,workloads --all || nsclass plan "$@" --fail-on blocked >/dev/null 2>&1
-          }
-
-          if [ "$ACCEPTED" = true ]; then
-            say "This run accepts what the plan says about removals, losses and workloads."
+          # An edit of a sample changes no real namespace, so it must not hide what these lose. With accept-losses, an
+          # outdated sample may be blocked, because the edit of the sample can be what corrects it.
+          if [ -n "$SAMPLES" ] && ! git diff --quiet --no-renames --diff-filter=MD "$base" -- "$SAMPLES"; then
+            printf '\n## With the samples of the base\n\n' >>"$work/report"
+            [[ $accept == *losses* ]] || checks+=,blocked
+            plan --fail-on "$checks" --base "$work/base/$SAMPLES" -f "$work/base/$SAMPLES"
           fi
-          sides=(--base "$RUNNER_TEMP/old" "${new[@]}")
-          plan "${sides[@]}" ${samples:+--base "$samples" -f "$samples"} || has_mistake=true
-
-          # An edit of a sample changes no real namespace, so it must not hide what these lose. The label accepts that an
-          # outdated sample is blocked, because the edit of the sample can be what corrects it.
-          if [ -n "$samples" ] && ! git diff --quiet --no-renames --diff-filter=MD "$base_commit" -- "$samples"; then
-            say "## With the samples of the base"
-            plan "${sides[@]}" --base "$base/$samples" -f "$base/$samples" || needs_label=true
-          fi
-          conclude
+          exit "$status"

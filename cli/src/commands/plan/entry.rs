@@ -73,6 +73,8 @@ pub(crate) enum Found {
     LostTraffic,
     /// Isolated pods gain everybody as a peer.
     Opening,
+    /// A namespace is deleted with all its content.
+    DeletedNamespace,
     Other,
     /// Traffic may be lost.
     PossibleLoss,

@@ -24,7 +24,7 @@ pub(super) fn entries(effects: &Effects, details: &Details) -> Vec<Entry> {
         }
         entries.push(Entry::note(if *is_new { format!("blocked: {words}") } else { words.clone() }));
     }
-    entries.extend(all_of(Found::Other, FailOn::Removals, removals(effects)));
+    entries.extend(removals(effects));
 
     let workloads = details.workloads.iter().map(|finding| format!("{}: {}", finding.namespace, finding.message));
     entries.extend(all_of(Found::Other, FailOn::Workloads, workloads));
@@ -56,21 +56,24 @@ fn blocked(effects: &Effects, details: &Details) -> Vec<Entry> {
     all_of(Found::BlockedItem, FailOn::Blocked, items).chain(all_of(Found::Other, FailOn::Blocked, causes)).collect()
 }
 
-fn removals(effects: &Effects) -> Vec<String> {
-    let mut causes = Vec::new();
-    for (object, count) in effects.removals() {
-        causes.push(format!("{object} is deleted from {}", counted(count, "namespace")));
-    }
-    causes.extend(summary::other_removals(effects));
+fn removals(effects: &Effects) -> Vec<Entry> {
+    let objects = effects.removals().into_iter();
+    let objects = objects.map(|(object, count)| format!("{object} is deleted from {}", counted(count, "namespace")));
+    let mut others: Vec<String> = summary::other_removals(effects).collect();
     if let Some(namespaces) = effects.removed_keys.get(POD_SECURITY_LABEL) {
-        causes.push(format!("the label {POD_SECURITY_LABEL} is removed from {}", first_few(namespaces, ", ")));
+        others.push(format!("the label {POD_SECURITY_LABEL} is removed from {}", first_few(namespaces, ", ")));
     }
 
-    if causes.is_empty() {
+    let mut entries: Vec<Entry> = all_of(Found::Other, FailOn::Removals, objects).collect();
+    entries.extend(all_of(Found::DeletedNamespace, FailOn::Removals, summary::deleted_namespaces(effects)));
+    entries.extend(all_of(Found::Other, FailOn::Removals, others));
+
+    if entries.is_empty() {
         let paced = effects.groups.iter().filter(|group| group.effect.paced.is_some());
-        causes.extend(paced.map(|group| format!("most objects leave their class in {}", places(&group.namespaces))));
+        let paced = paced.map(|group| format!("most objects leave their class in {}", places(&group.namespaces)));
+        entries.extend(all_of(Found::Other, FailOn::Removals, paced));
     }
-    causes
+    entries
 }
 
 fn traffic(finding: &network::Finding, is_from_files: bool) -> Option<Entry> {

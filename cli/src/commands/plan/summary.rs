@@ -166,8 +166,8 @@ pub(crate) fn permissions(Permissions { shift, namespaces }: &Permissions, text:
     text(&format!("{subject} {verb} {permission} in {place}, because {role} changes{until}"))
 }
 
-/// What counts as a removal, besides the objects that the groups show as deleted for good.
-pub(crate) fn other_removals(effects: &Effects) -> impl Iterator<Item = String> {
+/// The namespaces that are deleted with all their content.
+pub(crate) fn deleted_namespaces(effects: &Effects) -> Vec<String> {
     let mut lines = Vec::new();
     if !effects.expired.is_empty() {
         let names = first_few(&effects.expired, ", ");
@@ -183,8 +183,12 @@ pub(crate) fn other_removals(effects: &Effects) -> impl Iterator<Item = String> 
             places(removed)
         ));
     }
+    lines
+}
 
-    lines.extend(recreations(effects));
+/// What else counts as a removal, besides the objects that the groups show as deleted for good.
+pub(crate) fn other_removals(effects: &Effects) -> impl Iterator<Item = String> {
+    let mut lines: Vec<String> = recreations(effects).collect();
     lines.extend(kept_objects(effects));
 
     if !effects.emptied.is_empty() {

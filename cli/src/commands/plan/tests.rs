@@ -112,7 +112,7 @@ pub(super) fn edit(class: (String, DynamicObject)) -> Edit {
 /// The report without the checks that need a cluster or files.
 fn report_of(effects: &Effects, fail_on: &[FailOn]) -> Report {
     let entries = protection::gaps(&effects.protection);
-    Checked { effects: effects.clone(), details: Details::default(), entries }.into_report(fail_on)
+    Checked { effects: effects.clone(), details: Details::default(), entries }.into_report(fail_on, &[])
 }
 
 fn text(effects: &Effects) -> String {
@@ -486,7 +486,7 @@ fn c91_existing_objects_are_taken_over_or_say_why_not() {
     let plan = |cluster: &Cluster, adoption: &str| {
         let effects = compare(cluster, &adopting(adoption), &environment(), &all()).unwrap().0;
         let details = Details { adoption: Some(effects.adoption()), ..Details::default() };
-        let finished = Checked { effects, details, entries: Vec::new() }.into_report(&[]);
+        let finished = Checked { effects, details, entries: Vec::new() }.into_report(&[], &[]);
         print::readable(&finished, false, false, &Output::stdout(Color::Never))
     };
     insta::assert_snapshot!(plan(&cluster, "Adopt"), @r"

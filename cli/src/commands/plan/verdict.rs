@@ -8,6 +8,38 @@ use serde::Serialize;
 
 use super::entry::{Entry, FailOn, Found, Gap, Kind};
 
+/// What a reviewer can accept. `blocked` and a cut are mistakes, so they are not among it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Accept {
+    /// Removals, apart from deleted namespaces
+    Removals,
+    /// Together with removals, deleted namespaces too
+    Namespaces,
+    /// Stopped workloads
+    Workloads,
+    /// That the network is not checked
+    Network,
+    /// Losses, apart from a cut
+    Losses,
+}
+
+/// Whether an entry is accepted for one value of `--fail-on`.
+fn is_accepted(entry: &Entry, value: FailOn, accepted: &[Accept]) -> bool {
+    let needed = match value {
+        FailOn::Blocked => return false,
+        FailOn::Removals => Accept::Removals,
+        FailOn::Workloads => Accept::Workloads,
+        FailOn::Network => Accept::Network,
+        FailOn::Losses => Accept::Losses,
+    };
+    let is_covered = match entry.kind {
+        Kind::Found(Found::Cut | Found::CutInFiles) => false,
+        Kind::Found(Found::DeletedNamespace) => accepted.contains(&Accept::Namespaces),
+        _ => true,
+    };
+    is_covered && accepted.contains(&needed)
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Verdict {
     /// One for each value of `--fail-on`.
@@ -36,6 +68,8 @@ pub(crate) enum Outcome {
     Passed,
     Failed(String),
     NotChecked(String),
+    /// It would have failed, or was not checked, and `--accept` names it.
+    Accepted(String),
 }
 
 /// Why the command fails.
@@ -47,26 +81,48 @@ pub(crate) struct Failure {
 
 /// The verdict for the `wanted` values. A finding says more than a gap, so a value with both has failed. But the exit
 /// code is that of the gap, because more could be wrong.
-pub(crate) fn decide(entries: &[Entry], wanted: &[FailOn]) -> Verdict {
+pub(crate) fn decide(entries: &[Entry], wanted: &[FailOn], accepted: &[Accept]) -> Verdict {
     let values = FailOn::value_variants().iter().filter(|value| wanted.contains(value));
-    let results = values.filter_map(|value| result(entries, *value)).collect();
+    let results = values.filter_map(|value| result(entries, *value, accepted)).collect();
 
-    let first_gap = wanted.iter().find_map(|value| gaps(entries, *value).first().copied());
-    let failure = match first_gap {
+    let open = wanted.iter().map(|value| (*value, Open::of(entries, *value, accepted)));
+    let failure = match open.clone().find_map(|(_, open)| open.gaps.first().copied()) {
         Some(gap) => Some(Failure { exit_code: 2, message: gap.line() }),
-        None => wanted.iter().find_map(|value| failure(*value, &findings(entries, *value))),
+        None => open.clone().find_map(|(value, open)| failure(value, &open.findings)),
     };
     Verdict { results, failure }
 }
 
-fn result(entries: &[Entry], value: FailOn) -> Option<CheckResult> {
-    let outcome = match (summary(&findings(entries, value)), gaps(entries, value).first()) {
-        (Some(cause), _) => Outcome::Failed(cause),
-        (None, Some(gap)) => Outcome::NotChecked(gap.line()),
-        (None, None) => Outcome::Passed,
+/// What keeps a value from passing.
+struct Open<'e> {
+    findings: Vec<&'e Entry>,
+    gaps: Vec<&'e Entry>,
+}
+
+impl<'e> Open<'e> {
+    fn of(entries: &'e [Entry], value: FailOn, accepted: &[Accept]) -> Self {
+        let [findings, gaps] = [findings(entries, value), gaps(entries, value)].map(|mut all| {
+            all.retain(|entry| !is_accepted(entry, value, accepted));
+            all
+        });
+        Self { findings, gaps }
+    }
+}
+
+fn result(entries: &[Entry], value: FailOn, accepted: &[Accept]) -> Option<CheckResult> {
+    let open = Open::of(entries, value, accepted);
+    let outcome = if let Some(mut cause) = summary(&open.findings) {
+        if value == FailOn::Removals && accepted.contains(&Accept::Removals) {
+            cause += "; to intend that, also accept namespaces";
+        }
+        Outcome::Failed(cause)
+    } else if let Some(gap) = open.gaps.first() {
+        Outcome::NotChecked(gap.line())
+    } else {
+        summary(&[findings(entries, value), gaps(entries, value)].concat()).map_or(Outcome::Passed, Outcome::Accepted)
     };
 
-    let has_passed = matches!(outcome, Outcome::Passed);
+    let has_passed = matches!(outcome, Outcome::Passed | Outcome::Accepted(_));
     let assumed = concerning(entries, value).filter(|entry| has_passed && matches!(entry.kind, Kind::Assumed(_)));
     let left_out = concerning(entries, value).filter(|entry| entry.is_left_out());
     Some(CheckResult {
@@ -86,6 +142,7 @@ fn findings(entries: &[Entry], value: FailOn) -> Vec<&Entry> {
     let rank = |entry: &Entry| match entry.kind {
         // The check of the network has sorted these.
         Kind::Found(Found::CutInFiles | Found::LostTraffic | Found::Opening) => Some(Found::Cut),
+        Kind::Found(Found::DeletedNamespace) => Some(Found::Other),
         Kind::Found(found) => Some(found),
         _ => None,
     };

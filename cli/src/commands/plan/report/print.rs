@@ -238,8 +238,8 @@ impl Layout<'_> {
     }
 }
 
-/// One line for each value of `--fail-on` that does not pass, failures first, or one line for all. Then what
-/// a pass depends on. `None` without that flag.
+/// One line for each value of `--fail-on` that does not pass, failures first, or one line for all. Then what is
+/// accepted, and what a pass depends on. `None` without that flag.
 fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
     let verdicts = &report.verdict.results;
     let text = if markdown { escape::markdown } else { escape::one_line };
@@ -253,6 +253,7 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
 
     let mut lines = String::new();
     let mut not_checked = String::new();
+    let mut accepted = String::new();
     let mut passed = Vec::new();
     let mut gaps = Vec::new();
     for CheckResult { check, outcome, .. } in verdicts {
@@ -262,6 +263,7 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
                 gaps.push(cause);
                 not_checked += &line(Style::Warning, &format!("Not checked ({check})"), cause);
             }
+            Outcome::Accepted(cause) => accepted += &line(Style::Warning, &format!("Accepted ({check})"), cause),
             Outcome::Passed => passed.push(check.as_str()),
         }
     }
@@ -277,6 +279,7 @@ fn verdict(report: &Report, markdown: bool, out: &Output) -> Option<String> {
             line(Style::Warning, &format!("Passed, if {clauses}"), &passed.join(", "))
         };
     }
+    lines += &accepted;
     for (_, words) in report.assumptions().filter(|(_, words)| !gaps.contains(words)) {
         lines += &line(Style::Warning, "Note", words);
     }
@@ -311,10 +314,10 @@ fn conclusion(report: &Report, layout: &Layout<'_>) -> Vec<String> {
     if !removals.is_empty() {
         lines.push(format!("{}: {removals}\n", out.paint(Style::Bad, "Removals")));
     }
-    lines.extend(
-        summary::other_removals(&report.effects)
-            .map(|line| format!("{}: {}\n", out.paint(Style::Bad, "Removals"), text(&line))),
-    );
+    for line in summary::deleted_namespaces(&report.effects).into_iter().chain(summary::other_removals(&report.effects))
+    {
+        lines.push(format!("{}: {}\n", out.paint(Style::Bad, "Removals"), text(&line)));
+    }
 
     if let Some(Adoption { objects, namespaces, fields }) = &report.details.adoption {
         let verb = if *objects == 1 { "is" } else { "are" };

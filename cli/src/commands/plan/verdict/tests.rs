@@ -8,8 +8,14 @@ fn any_values() -> impl Strategy<Value = Vec<FailOn>> {
     subsequence(FailOn::value_variants(), 0..=3)
 }
 
+fn any_accepted() -> impl Strategy<Value = Vec<Accept>> {
+    subsequence(Accept::value_variants(), 0..=3)
+}
+
 fn any_entry() -> impl Strategy<Value = Entry> {
-    let found = [Found::BlockedItem, Found::Cut, Found::CutInFiles, Found::Other, Found::PossibleLoss].map(Kind::Found);
+    let found =
+        [Found::BlockedItem, Found::Cut, Found::CutInFiles, Found::DeletedNamespace, Found::Other, Found::PossibleLoss]
+            .map(Kind::Found);
     let gaps = [Gap::Plain, Gap::Quiet, Gap::LeftOut, Gap::Tolerated].map(Kind::NotChecked);
     let kinds = [&found[..], &gaps, &[Kind::Assumed("it is new".to_owned()), Kind::Note]].concat();
     (select(kinds), any_values(), "[a-c]").prop_map(|(kind, checks, words)| Entry { kind, checks, words })
@@ -31,17 +37,18 @@ proptest! {
     fn c142_the_order_of_entries_changes_no_result_and_no_exit_code(
         (entries, shuffled) in any_two_orders(),
         wanted in any_values(),
+        accepted in any_accepted(),
     ) {
-        let verdict = decide(&entries, &wanted);
+        let verdict = decide(&entries, &wanted, &accepted);
 
-        prop_assert_eq!(outcomes_and_exit_code(&verdict), outcomes_and_exit_code(&decide(&shuffled, &wanted)));
+        prop_assert_eq!(outcomes_and_exit_code(&verdict), outcomes_and_exit_code(&decide(&shuffled, &wanted, &accepted)));
     }
 
     #[test]
-    fn c142_the_command_succeeds_exactly_if_each_value_has_passed((entries, _) in any_two_orders(), wanted in any_values()) {
-        let verdict = decide(&entries, &wanted);
+    fn c142_the_command_succeeds_exactly_if_each_value_passes((entries, _) in any_two_orders(), wanted in any_values(), accepted in any_accepted()) {
+        let verdict = decide(&entries, &wanted, &accepted);
 
-        let have_all_passed = verdict.results.iter().all(|result| matches!(result.outcome, Outcome::Passed));
+        let have_all_passed = verdict.results.iter().all(|result| matches!(result.outcome, Outcome::Passed | Outcome::Accepted(_)));
         prop_assert_eq!(verdict.failure.is_none(), have_all_passed);
     }
 }
@@ -53,8 +60,50 @@ fn c134_a_cut_outranks_a_gap_only_from_files() {
         let entries =
             [Entry::not_checked(&network, "a gap".to_owned()), Entry::found(cut, &network, "a cut".to_owned())];
 
-        let verdict = decide(&entries, &network);
+        let verdict = decide(&entries, &network, &[]);
 
         assert_eq!(verdict.failure.unwrap().exit_code, exit_code);
+    }
+}
+
+#[test]
+fn c142_only_what_is_named_is_accepted_and_never_a_mistake() {
+    struct Case {
+        name: &'static str,
+        kind: Kind,
+        value: FailOn,
+        accepted: &'static [Accept],
+        passes: bool,
+    }
+    let all = Accept::value_variants();
+    let [other, namespace, cut] = [Found::Other, Found::DeletedNamespace, Found::Cut].map(Kind::Found);
+    let cases = [
+        Case { name: "a loss", kind: other.clone(), value: FailOn::Losses, accepted: &[Accept::Losses], passes: true },
+        Case {
+            name: "another value",
+            kind: other.clone(),
+            value: FailOn::Losses,
+            accepted: &[Accept::Removals],
+            passes: false,
+        },
+        Case { name: "a gap", kind: Kind::NotChecked(Gap::Plain), value: FailOn::Network, accepted: all, passes: true },
+        Case { name: "blocked", kind: other, value: FailOn::Blocked, accepted: all, passes: false },
+        Case { name: "a cut as a loss", kind: cut, value: FailOn::Losses, accepted: all, passes: false },
+        Case {
+            name: "a namespace",
+            kind: namespace.clone(),
+            value: FailOn::Removals,
+            accepted: &[Accept::Removals],
+            passes: false,
+        },
+        Case { name: "a named namespace", kind: namespace, value: FailOn::Removals, accepted: all, passes: true },
+    ];
+    for Case { name, kind, value, accepted, passes } in cases {
+        let entry = Entry { kind, checks: vec![value], words: name.to_owned() };
+
+        let verdict = decide(&[entry], &[value], accepted);
+
+        assert_eq!(verdict.failure.is_none(), passes, "{name}");
+        assert_eq!(matches!(&verdict.results[0].outcome, Outcome::Accepted(cause) if cause == name), passes, "{name}");
     }
 }
