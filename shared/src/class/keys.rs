@@ -6,7 +6,10 @@
 //! - A *bad value* does not fit the declaration of its input.
 //! - A *home* is a namespace from which a team claims other namespaces. Those inherit its keys.
 
+mod similar;
+
 use std::{
+    cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     fmt,
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash},
@@ -27,9 +30,9 @@ use super::{
 use crate::{
     names::{CLAIMS_PREFIX, GUARDED_PREFIX, INHERITED_ANNOTATION},
     scope::Selector,
-    text::distance,
     validity::is_qualified_name,
 };
+use similar::SimilarKeys;
 
 /// The most labels, the most annotations and the most exceptions that are compared with a class.
 const MAX_CHECKED: usize = 200;
@@ -246,7 +249,7 @@ impl<'c> KeyCatalog<'c> {
                 || inherited_keys.contains(key)
         };
 
-        let class_keys: BTreeSet<&Variable> = own_classes.iter().flat_map(|class| class.all()).collect();
+        let class_keys = LazyCell::new(|| SimilarKeys::of(own_classes.iter().flat_map(|class| class.all()).collect()));
         let namespace_keys = keys_with_guarded_prefix(labels)
             .map(Variable::NamespaceLabel)
             .chain(keys_with_guarded_prefix(annotations).map(Variable::NamespaceAnnotation));
@@ -257,7 +260,7 @@ impl<'c> KeyCatalog<'c> {
                 continue;
             }
 
-            let meant = nearest_key(&variable, &class_keys, labels, annotations);
+            let meant = class_keys.nearest(&variable, |key| labels.contains_key(key) || annotations.contains_key(key));
             let Some(value) = variables.get(&variable) else { continue };
             // A label that repeats its annotation, or the reverse, does no harm.
             let is_copy = meant.is_some_and(|meant| meant.key() == Some(key) && variables.get(meant) == Some(value));
@@ -354,40 +357,6 @@ fn claimable(labels: &KeyValues) -> impl Iterator<Item = &str> {
 
 fn keys_with_guarded_prefix(keys: &KeyValues) -> impl Iterator<Item = String> {
     keys.keys().filter(|key| key.starts_with(GUARDED_PREFIX) && is_qualified_name(key)).take(MAX_CHECKED).cloned()
-}
-
-/// The key of the class that `variable` was probably meant to be.
-fn nearest_key<'k>(
-    variable: &Variable,
-    class_keys: &BTreeSet<&'k Variable>,
-    labels: &KeyValues,
-    annotations: &KeyValues,
-) -> Option<&'k Variable> {
-    let name = variable.key()?.strip_prefix(GUARDED_PREFIX)?;
-    let candidates = class_keys.iter().copied().filter(|candidate| *candidate != variable);
-    let ranked_candidates = candidates.filter_map(|candidate| {
-        let key = candidate.key()?;
-        let is_set = labels.contains_key(key) || annotations.contains_key(key);
-        let typo_count = typos(name, key.strip_prefix(GUARDED_PREFIX)?, is_set)?;
-        let is_in_other_place = place(candidate) != place(variable);
-        Some((typo_count, is_in_other_place, candidate))
-    });
-    ranked_candidates.min().map(|(.., candidate)| candidate)
-}
-
-/// How many letters of `name` are wrong, if it is likely that `meant` was meant. A false warning fails strict checks,
-/// so this is narrower beside a key that is set: `gpu` beside `cpu` and `zone2` beside `zone1` are other keys, but
-/// `gruops` is a typo.
-fn typos(name: &str, meant: &str, is_set: bool) -> Option<usize> {
-    let typos = distance(name, meant)?;
-    let [letters, right_letters] = [name, meant].map(|text| text.replace(|letter: char| letter.is_ascii_digit(), ""));
-    let is_other_key = letters == right_letters || name.get(1..) == meant.get(1..);
-    let is_likely = match typos {
-        0 => true,
-        1 => !(is_set && is_other_key),
-        _ => typos == 2 && !is_set && meant.len() > 5,
-    };
-    is_likely.then_some(typos)
 }
 
 /// How an entry of `nsclass.io/inherited-keys` begins if its key no longer has the value of the former home

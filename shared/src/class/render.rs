@@ -253,8 +253,9 @@ impl RenderedObject {
 
 /// The values of the variables that these items use, without missing ones.
 fn values(items: &[CompiledItem<'_>], variables: &Variables<'_>) -> BTreeMap<String, String> {
-    let used = items.iter().flat_map(CompiledItem::variables_read);
-    used.filter_map(|variable| Some((variable.to_string(), variables.get(variable)?.to_owned()))).collect()
+    // A long value can be used thousands of times, and is copied once.
+    let used: BTreeSet<_> = items.iter().flat_map(CompiledItem::variables_read).collect();
+    used.into_iter().filter_map(|variable| Some((variable.to_string(), variables.get(variable)?.to_owned()))).collect()
 }
 
 const NAME: [&str; 2] = ["metadata", "name"];

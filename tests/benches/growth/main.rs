@@ -10,6 +10,7 @@
 mod cluster;
 mod cost;
 mod files;
+mod mistakes;
 mod shape;
 mod writes;
 
@@ -53,6 +54,7 @@ async fn main() -> Result<()> {
     let measure = async |classes: usize| -> Result<Costs> {
         let shape = Shape::new(seed, classes);
         let mut costs = files::measure(&shape).await?;
+        costs.extend(mistakes::measure(classes).await?);
         if !args.files {
             costs.extend(cluster::measure(&shape).await?);
         }
