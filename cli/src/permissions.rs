@@ -15,7 +15,7 @@ use kube::Client;
 use nsclass_shared::{
     api::Immutable,
     class::{
-        CompiledItem,
+        parse::CompiledItem,
         rights::{Object, Verb, grant::Spelled, needed_by_controller},
     },
 };

@@ -1,7 +1,7 @@
 //! The data of Secrets: how it is stored, and how it is hidden in the spec of a class that is shown to people.
 
 use data_encoding::BASE64;
-use nsclass_shared::class::secret_values::HIDDEN;
+use nsclass_shared::class::parse::secret_values::HIDDEN;
 use serde_json::Value;
 
 /// The fields of a Secret that hold its data.

@@ -1,6 +1,6 @@
 //! The Rust types of our custom resources. The CRDs under `deploy/crds/` are generated from them.
 //!
-//! The schema and its CEL rules check what they can. [`crate::class::validate`] checks the rest (templates, policy,
+//! The schema and its CEL rules check what they can. [`crate::class::check::validate`] checks the rest (templates, policy,
 //! duplicates, sizes); admission and the controller both call it.
 
 mod binding;

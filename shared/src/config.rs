@@ -21,7 +21,7 @@ use std::{fmt, time::Duration};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    class::{guarded::GuardedKeys, policy::Policy, rights::own::OwnObjects},
+    class::{check::policy::Policy, parse::guarded::GuardedKeys, rights::own::OwnObjects},
     licence::PublicKey,
     scope::ScopeRule,
     validity,
@@ -166,7 +166,7 @@ impl Config {
         let public_keys = self.gate.public_keys()?;
         let PolicyConfig { allow, deny, permit, guarded_keys } = &self.policy;
         let policy = Policy::new(allow, deny, permit)?;
-        crate::class::policy::refuse_target(
+        crate::class::check::policy::refuse_target(
             permit,
             |target| target == self.operator_namespace,
             "cannot name the operator's namespace",

@@ -5,24 +5,37 @@
 //! - The **scope** says which namespaces are managed. Each process has a snapshot of it.
 //! - A **binding** records what a namespace has got. Its inventory proves which objects are ours.
 //!
-//! | to | read |
-//! | --- | --- |
-//! | read and write our kinds and settings | [`api`], [`config`], [`names`] |
-//! | parse, validate and render a class | [`class`] |
-//! | find out whether a namespace is managed | [`scope`], [`licence`], [`suspension`] |
-//! | say why something failed | [`reason`] |
-//! | elect a leader, and report usage | [`lease`], [`usage`] |
-//! | find out what a namespace gets or loses | the crate in `controller/reconcile` |
-//! | watch, connect and run a process | the crate in `shared/runtime` |
+//! What a namespace gets or loses is decided by the crate in `controller/reconcile`. The one in `shared/runtime` watches,
+//! connects and runs a process. Here, each module imports only those above it.
 //!
-//! The other modules are small helpers.
+//! | module | what it has |
+//! | --- | --- |
+//! | [`backoff`] | the pauses between tries |
+//! | [`mutex`] | a lock that outlasts a panic |
+//! | [`names`] | our labels, annotations and other names |
+//! | [`text`] | words for messages |
+//! | [`validity`] | what Kubernetes accepts as a name or an amount |
+//! | [`json`] | JSON that borrows its text |
+//! | [`manifest`] | the fields of a manifest |
+//! | [`identity`] | kinds, and the identities of objects |
+//! | [`kinds`] | which kinds are served |
+//! | [`reason`] | why something failed |
+//! | [`api`] | our kinds |
+//! | [`lease`] | the election of a leader |
+//! | [`licence`] | licences, and what they allow |
+//! | [`suspension`] | whether writes are suspended |
+//! | [`scope`] | whether a namespace is managed |
+//! | [`usage`] | the report of usage |
+//! | [`class`] | how a class is parsed, checked and rendered |
+//! | [`config`] | the settings of the operator |
 //!
 //! # Render a class
 //!
 //! ```
 //! use std::collections::BTreeMap;
 //!
-//! use nsclass_shared::class::{ReadClass, guarded::GuardedKeys, policy::Policy, variables::Variables};
+//! use nsclass_shared::class::check::policy::Policy;
+//! use nsclass_shared::class::parse::{ReadClass, guarded::GuardedKeys, variables::Variables};
 //! use nsclass_shared::{identity::Gvk, kinds::Scope};
 //!
 //! let class = ReadClass::of_value("standard", serde_json::json!({

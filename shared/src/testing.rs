@@ -8,12 +8,10 @@ use serde_json::{Value, json};
 
 use crate::{
     class::{
-        CompiledClass,
+        check::policy::Policy,
         finding::{Finding, sentences},
-        guarded::GuardedKeys,
-        policy::Policy,
+        parse::{CompiledClass, guarded::GuardedKeys, variables::Variables},
         render::RenderedItems,
-        variables::Variables,
     },
     identity::Gvk,
     kinds::Scope,

@@ -25,11 +25,10 @@ use kube::Client;
 use nsclass_runtime::ClusterRoles;
 use nsclass_shared::{
     class::{
-        ReadClass,
+        check::{Known, Reviewer, review, schema::as_warnings},
         finding::Finding,
-        review::{Known, Reviewer, review},
+        parse::ReadClass,
         rights::{Needed, State, all_of, needed, needed_by_controller, needed_to_undo},
-        schema::as_warnings,
     },
     config::Settings,
     kinds::Kinds,

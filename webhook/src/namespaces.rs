@@ -12,9 +12,11 @@ use std::{collections::BTreeMap, sync::Arc};
 use arc_swap::ArcSwap;
 use nsclass_shared::{
     class::{
-        exception::{UnmatchedException, passed_ends, unreadable_ends},
-        keys::{KeyCatalog, Slip},
-        variables::Variables,
+        parse::variables::Variables,
+        render::{
+            exception::{UnmatchedException, passed_ends, unreadable_ends},
+            keys::{KeyCatalog, Slip},
+        },
     },
     config::Settings,
     names::CLASS_LABEL,

@@ -4,14 +4,14 @@
 
 use std::borrow::Cow;
 
-use nsclass_shared::{class, json::Json, names::FINALIZER};
+use nsclass_shared::{class::parse::MAX_AT_ONCE, json::Json, names::FINALIZER};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
 use crate::failure::Failure;
 
 /// The longest spec that is parsed for a comparison. Parsed JSON can take many times the memory of its text.
-const MAX_PARSED_SPEC_BYTES: usize = class::MAX_AT_ONCE;
+const MAX_PARSED_SPEC_BYTES: usize = MAX_AT_ONCE;
 
 /// The `object` or `oldObject` of an admission request.
 #[derive(Deserialize, Default)]

@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, process::ExitCode};
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
 use kube::{Client, api::DynamicObject};
-use nsclass_shared::{class::skipped::Skipped, kinds::Kinds};
+use nsclass_shared::{class::render::skipped::Skipped, kinds::Kinds};
 
 use crate::{
     cluster::block_on,

@@ -4,7 +4,7 @@ use kube::{ResourceExt, api::DynamicObject};
 use nsclass_reconcile::{catalog::Catalog, class as class_reconcile, namespace::Version};
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, conditions::NAMESPACES_SELECTED, get_condition},
-    class::{CompiledClass, template::Variable},
+    class::parse::{CompiledClass, template::Variable},
     reason::Remark,
     scope::WatchedNamespace,
     text::nearest,

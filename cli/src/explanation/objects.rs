@@ -26,7 +26,7 @@ use nsclass_reconcile::{
 use nsclass_runtime::sentence;
 use nsclass_shared::{
     api::{BindingStatus, Host, InventoryEntry, NamespaceClassBinding},
-    class::exception::Exceptions,
+    class::render::exception::Exceptions,
     identity::{GroupKind, ObjectIdentity, RBAC_GROUP},
     names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL},
     reason::Reason,

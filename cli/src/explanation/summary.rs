@@ -12,7 +12,10 @@ use nsclass_reconcile::{
 };
 use nsclass_shared::{
     api::{BindingStatus, Exception, InventoryEntry, Revision, conditions, get_condition},
-    class::{CompiledClass, inputs::InputValue, skipped::Skipped},
+    class::{
+        parse::{CompiledClass, inputs::InputValue},
+        render::skipped::Skipped,
+    },
     identity::ObjectIdentity,
     names::{CLASS_LABEL, GUARDED_PREFIX, SELECTED_ANNOTATION},
     reason::Reason,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use nsclass_shared::{
-    class::value_rules::{POD_SECURITY_LEVELS, is_older_version},
+    class::check::value_rules::{POD_SECURITY_LEVELS, is_older_version},
     names::{POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL},
 };
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use nsclass_reconcile::live::role_binding::is_role_binding;
 use nsclass_shared::{
-    class::{ReadClass, finding::Finding, value_rules},
+    class::{check::value_rules, finding::Finding, parse::ReadClass},
     identity::ObjectIdentity,
 };
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use nsclass_shared::class::schema::{Document as SchemaDocument, Schemas};
+use nsclass_shared::class::check::schema::{Document as SchemaDocument, Schemas};
 use serde_json::Value;
 
 use super::Document;

@@ -12,7 +12,10 @@ use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_manifests::yaml::{self, ErrorKind, Reader, ValueErrorKind};
 use nsclass_shared::{
     api::crds,
-    class::{finding::Finding, missing, template::helm_block},
+    class::{
+        finding::Finding,
+        parse::{missing, template::helm_block},
+    },
     names::{GROUP, NAMESPACE_NAME_LABEL},
     scope::WatchedNamespace,
     validity::is_dns_label,

@@ -1,6 +1,6 @@
 //! Finds the mistakes in the manifest of a Namespace (class.md C132).
 
-use nsclass_shared::{class::value_rules, names::PROTECTED_LABEL, validity::is_dns_label};
+use nsclass_shared::{class::check::value_rules, names::PROTECTED_LABEL, validity::is_dns_label};
 
 use super::{Document, schema};
 

@@ -7,7 +7,7 @@ use std::{fmt, sync::LazyLock};
 
 use nsclass_shared::{
     api::namespace_class_crd,
-    class::Spec,
+    class::parse::Spec,
     names::{GROUP, VERSION},
     scope::Selector,
     text::nearest,

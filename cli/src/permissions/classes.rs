@@ -9,7 +9,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::NamespaceClass,
-    class::{CompiledClass, ReadClass},
+    class::parse::{CompiledClass, ReadClass},
     text::first_few,
 };
 use serde_json::Value;

@@ -20,12 +20,9 @@ use nsclass_reconcile::{
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition},
     class::{
-        copy::Sources,
-        exception::Exceptions,
-        inputs::BadValue,
-        keys::Slip,
-        selection::{Choice, Selecting},
-        template::Variable,
+        check::selection::{Choice, Selecting},
+        parse::{copy::Sources, inputs::BadValue, template::Variable},
+        render::{exception::Exceptions, keys::Slip},
     },
     config::Settings,
     kinds::Kinds,

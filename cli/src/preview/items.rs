@@ -11,11 +11,9 @@ use nsclass_reconcile::catalog::Catalog;
 use nsclass_runtime::{SchemaReader, sentence};
 use nsclass_shared::{
     class::{
-        CompiledItem, ReadClass,
-        counts::counted_resources,
+        check::{Known, Reviewer, counts::counted_resources, review, schema::Schemas},
         finding::Finding,
-        review::{Known, Reviewer, review},
-        schema::Schemas,
+        parse::{CompiledItem, ReadClass},
     },
     identity::is_built_in,
     kinds::{Kinds, Scope},

@@ -17,7 +17,7 @@ use nsclass_reconcile::catalog::{ParsedClass, parse_revision};
 use nsclass_runtime::{ServedKinds, sentence};
 use nsclass_shared::{
     api::{NamespaceClass, NamespaceClassBinding, NamespaceClassRevision, Revision},
-    class::{
+    class::parse::{
         CompiledItem, ReadClass,
         copy::{Content, Source, Sources},
     },

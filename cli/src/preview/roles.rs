@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::{Api, Client, ResourceExt};
 use nsclass_runtime::sentence;
-use nsclass_shared::class::{CompiledClass, finding::Finding};
+use nsclass_shared::class::{finding::Finding, parse::CompiledClass};
 use serde_json::Value;
 
 use crate::pages;

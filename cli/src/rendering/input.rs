@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail, ensure};
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_reconcile::catalog::class_of;
 use nsclass_shared::{
-    class::schema::Schemas, names::NAMESPACE_NAME_LABEL, scope::WatchedNamespace, validity::is_dns_label,
+    class::check::schema::Schemas, names::NAMESPACE_NAME_LABEL, scope::WatchedNamespace, validity::is_dns_label,
 };
 use serde_json::Value;
 

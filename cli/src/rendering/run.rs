@@ -19,15 +19,18 @@ use nsclass_reconcile::{
 use nsclass_shared::{
     api::NamespaceClass,
     class::{
-        CompiledClass, ReadClass, Unreadable, exception,
-        exception::Exceptions,
+        check::{
+            Known, Reviewer, has_mistake, review,
+            schema::as_warnings,
+            selection::{Choice, Selecting},
+            value_rules,
+        },
         finding::{Finding, Reason},
-        render::{RenderedItems, RenderedObject},
-        review::{Known, Reviewer, has_mistake, review},
-        schema::as_warnings,
-        selection::{Choice, Selecting},
-        value_rules,
-        variables::Variables,
+        parse::{CompiledClass, ReadClass, Unreadable, variables::Variables},
+        render::{
+            RenderedItems, RenderedObject,
+            exception::{self, Exceptions},
+        },
     },
     config::{Config, Settings},
     identity::Gvk,

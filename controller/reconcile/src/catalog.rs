@@ -16,7 +16,7 @@ pub(crate) use label::{Successor, successor};
 pub use label::{class_after_deletion, class_label, class_of, is_deselected, next_class, selecting};
 use nsclass_shared::{
     api::{ClassStatus, Revision, conditions, get_condition},
-    class::{OwnRollout, copy::Source, guarded::GuardedKeys, rollout_source},
+    class::parse::{OwnRollout, copy::Source, guarded::GuardedKeys, rollout_source},
     names::FINALIZER,
     suspension::is_suspended,
 };

@@ -33,7 +33,7 @@ pub use canaries::Awaited;
 use messages::Messages;
 use nsclass_shared::{
     api::{Assessment, ClassStatus, NamespaceClassBinding, Revision, RolloutRecord, conditions, get_condition},
-    class::{CompiledClass, selection::Selecting},
+    class::{check::selection::Selecting, parse::CompiledClass},
     config::Settings,
     kinds::Kinds,
     names::{CHECKPOINT_ANNOTATION, UNFINISHED_ANNOTATION},

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use nsclass_shared::{
     api::{Drift, Host},
-    class::{ItemSettings, rank::Rank},
-    identity::{Gvk, ObjectIdentity},
+    class::parse::ItemSettings,
+    identity::{Gvk, ObjectIdentity, rank::Rank},
     names,
     reason::{FILLED_FIRST, REFUSED_REPAIR, REMOVE_THE_FIELD, Reason, UNDO_IN_THE_OBJECT},
 };

@@ -40,8 +40,7 @@ use kube::core::{
 };
 use nsclass_shared::{
     api::Drift,
-    class::rank::Rank,
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
     json::ApplyBody,
     names::{FIELD_MANAGER, RENDERED_ANNOTATION},
     reason::{FILLED_FIRST, Reason},

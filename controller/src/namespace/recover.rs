@@ -10,7 +10,7 @@ use nsclass_reconcile::{catalog::Catalog, live::object::LiveObject, namespace::S
 use nsclass_runtime::{PAGE, Scoped, ScopedClient};
 use nsclass_shared::{
     api::InventoryEntry,
-    class::CompiledItem,
+    class::parse::CompiledItem,
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names,

@@ -20,7 +20,7 @@ use nsclass_reconcile::{
 use nsclass_runtime::{Scopes, ServedKinds};
 use nsclass_shared::{
     api::NamespaceClass,
-    class::{CompiledClass, copy::Source},
+    class::parse::{CompiledClass, copy::Source},
     identity::Gvk,
     mutex::lock,
     names,

@@ -17,8 +17,7 @@ use kube::{
 use nsclass_reconcile::namespace::{Intent, Report};
 use nsclass_runtime::ScopeHandle;
 use nsclass_shared::{
-    class::rank::Rank,
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
     mutex::lock,
     names,
     reason::Reason,

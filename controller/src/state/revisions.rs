@@ -26,7 +26,7 @@ use nsclass_reconcile::{
 use nsclass_runtime::{GetIfExists, Unscoped, deletion};
 use nsclass_shared::{
     api::{NamespaceClassRevision, Revision, RevisionSpec},
-    class::copy::Source,
+    class::parse::copy::Source,
     mutex::lock,
     names::{FIELD_MANAGER, FIRST_NUMBER_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
 };

@@ -5,7 +5,7 @@ use std::{
     sync::{Mutex, MutexGuard},
 };
 
-use nsclass_shared::{class::selection::Selecting, mutex::lock};
+use nsclass_shared::{class::check::selection::Selecting, mutex::lock};
 
 /// The classes that select namespaces.
 #[derive(Debug, Default)]

@@ -6,7 +6,7 @@ use std::{
 };
 
 use nsclass_shared::{
-    class::copy::{self, Content, Source},
+    class::parse::copy::{self, Content, Source},
     mutex::lock,
     reason::Reason,
 };

@@ -13,7 +13,7 @@ use kube::{
 };
 use nsclass_runtime::{FailureLog, Unscoped, WATCH_SECONDS, watch_cluster};
 use nsclass_shared::{
-    class::copy::{Content, Source},
+    class::parse::copy::{Content, Source},
     reason::Reason,
 };
 use tokio::task::JoinSet;

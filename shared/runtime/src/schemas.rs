@@ -8,7 +8,7 @@ use http::{Request, header::ACCEPT};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use kube::{Client, client::Body};
 use nsclass_shared::{
-    class::schema::{Document, Schemas},
+    class::check::schema::{Document, Schemas},
     identity::is_built_in,
 };
 use serde::Deserialize;

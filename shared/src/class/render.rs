@@ -9,12 +9,17 @@ mod cilium;
 mod copies;
 pub mod elsewhere;
 mod emptied;
+pub mod exception;
 mod fallback;
+pub mod keys;
 mod left_out;
 mod lists;
 mod object;
 mod only_optional;
+pub mod outline;
 mod peers;
+pub mod skipped;
+pub mod unknown_keys;
 mod unnamed;
 
 use std::{
@@ -26,15 +31,17 @@ use serde_json::Value;
 
 use crate::{
     class::{
-        CompiledClass, CompiledItem, ItemSettings, bad_name,
         budget::MAX_OBJECT_BYTES,
-        condition::Holds,
-        copy::{Content, Source},
+        check::policy::Policy,
         finding::{Finding, ItemRef},
-        guarded::GuardedKeys,
+        parse::{
+            CompiledClass, CompiledItem, ItemSettings, bad_name,
+            condition::Holds,
+            copy::{Content, Source},
+            guarded::GuardedKeys,
+            variables::Variables,
+        },
         path::{FieldPath, Step},
-        policy::Policy,
-        variables::Variables,
     },
     identity::{GroupKind, Gvk, ObjectIdentity},
     kinds::{Kinds, Scope},
@@ -42,7 +49,6 @@ use crate::{
 };
 pub use access::gives_access;
 pub use fallback::{Fallback, Fallbacks};
-pub(super) use left_out::left_out_elements;
 
 /// The items of a class with the values of one namespace, before the policy is checked and marks are added.
 #[derive(Debug, Clone, Default, PartialEq)]

@@ -21,7 +21,10 @@ pub use missing::{Missing, missing};
 pub use tiers::unlisted_resource;
 
 use crate::{
-    class::{CompiledClass, CompiledItem, finding::ItemRef},
+    class::{
+        finding::ItemRef,
+        parse::{CompiledClass, CompiledItem},
+    },
     identity::{Gvk, RBAC_GROUP},
 };
 

@@ -3,7 +3,7 @@
 use thiserror::Error;
 
 use crate::{
-    class::{guarded::GuardedKeyError, policy::PolicyError},
+    class::{check::policy::PolicyError, parse::guarded::GuardedKeyError},
     licence::KeyError,
     scope::SelectorError,
 };

@@ -31,11 +31,16 @@ fn there_are_no_circular_imports() {
 }
 
 #[test]
-fn each_module_of_the_reconcile_imports_only_those_above_it_on_its_front_page() {
-    let sources = read("controller/reconcile");
-    let imports = imports(&sources);
-    for (front_page, prefix) in [("lib.rs", ""), ("namespace.rs", "namespace::")] {
-        let layers: Vec<String> = layers(front_page).iter().map(|layer| format!("{prefix}{layer}")).collect();
+fn each_module_imports_only_those_above_it_on_its_front_page() {
+    for (member, front_page, prefix) in [
+        ("controller/reconcile", "lib.rs", ""),
+        ("controller/reconcile", "namespace.rs", "namespace::"),
+        ("shared", "lib.rs", ""),
+        ("shared", "class.rs", "class::"),
+    ] {
+        let sources = read(member);
+        let imports = imports(&sources);
+        let layers: Vec<String> = layers(member, front_page).iter().map(|layer| format!("{prefix}{layer}")).collect();
         let is_child =
             |module: &String| module.strip_prefix(prefix).is_some_and(|name| !name.is_empty() && !name.contains("::"));
         let children: BTreeSet<String> = sources.keys().map(|module| module.join("::")).filter(is_child).collect();
@@ -49,9 +54,9 @@ fn each_module_of_the_reconcile_imports_only_those_above_it_on_its_front_page() 
     }
 }
 
-/// The modules in the table of a front page of the reconcile, from top to bottom.
-fn layers(front_page: &str) -> Vec<String> {
-    let text = fs::read_to_string(workspace::root().join("controller/reconcile/src").join(front_page)).unwrap();
+/// The modules in the table of a front page, from top to bottom.
+fn layers(member: &str, front_page: &str) -> Vec<String> {
+    let text = fs::read_to_string(workspace::root().join(member).join("src").join(front_page)).unwrap();
     let rows = text.lines().filter(|line| line.starts_with("//! | "));
     rows.filter_map(|row| row.split('`').nth(1)).map(str::to_owned).collect()
 }

@@ -6,7 +6,10 @@ use anyhow::{Result, ensure};
 use kube::api::{ApiResource, GroupVersionKind};
 use nsclass_reconcile::{live::marks::Owner, namespace::Rendering, object::Desired};
 use nsclass_shared::{
-    class::{CompiledClass, guarded::GuardedKeys, policy::Policy, variables::Variables},
+    class::{
+        check::policy::Policy,
+        parse::{CompiledClass, guarded::GuardedKeys, variables::Variables},
+    },
     identity::Gvk,
     kinds::Scope,
 };

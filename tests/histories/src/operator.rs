@@ -26,8 +26,8 @@ use nsclass_reconcile::{
 use nsclass_shared::{
     api::{Host, NamespaceClass, NamespaceClassBinding, NamespaceClassRevision, Revision, RevisionSpec},
     class::{
-        copy::{Content, Source, Sources},
-        selection::Selecting,
+        check::selection::Selecting,
+        parse::copy::{Content, Source, Sources},
     },
     config::{Config, Settings},
     identity::Gvk,

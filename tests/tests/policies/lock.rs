@@ -2,7 +2,7 @@
 //! them.
 
 use anyhow::{Result, ensure};
-use nsclass_shared::{class::rank::Rank, names::DRIFT_ANNOTATION};
+use nsclass_shared::{identity::rank::Rank, names::DRIFT_ANNOTATION};
 use nsclass_testkit::eventually;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};

@@ -4,8 +4,8 @@ use http::{Request, Response, StatusCode};
 use http_body_util::BodyExt;
 use kube::client::Body;
 use nsclass_shared::class::{
-    ReadClass,
     finding::sentences,
+    parse::ReadClass,
     rights::{State, needed},
 };
 use serde_json::{Value, json, value::to_raw_value};

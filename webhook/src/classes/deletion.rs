@@ -3,8 +3,8 @@
 use nsclass_shared::{
     api::OnDelete,
     class::{
-        ReadClass,
         finding::{Finding, Reason, Severity},
+        parse::ReadClass,
         rights::State,
     },
 };

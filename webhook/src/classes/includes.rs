@@ -10,8 +10,8 @@ use std::{
 
 use nsclass_shared::class::{
     finding::{Finding, Reason, Severity},
-    keys::ClassKeys,
     path::FieldPath,
+    render::keys::ClassKeys,
     rights::{Right, State},
 };
 
@@ -163,7 +163,7 @@ fn error(message: String, remedy: &str) -> Finding {
 
 #[cfg(test)]
 mod tests {
-    use nsclass_shared::class::ReadClass;
+    use nsclass_shared::class::parse::ReadClass;
     use serde_json::json;
 
     use super::*;

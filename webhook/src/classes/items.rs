@@ -1,10 +1,10 @@
 //! Reviews a class with the schemas of its kinds and its stored revisions (admission.md A19).
 
 use nsclass_shared::class::{
-    CompiledClass, CompiledItem,
+    check::{Check, Known, Reviewer, review},
     finding::{Finding, Reason, Severity},
+    parse::{CompiledClass, CompiledItem},
     path::FieldPath,
-    review::{Check, Known, Reviewer, review},
 };
 
 use super::{revisions::StoredRevisions, schemas::ServedSchemas};

@@ -21,7 +21,7 @@ use kube::{
 use nsclass_runtime::{TextObject, Unscoped, WATCH_SECONDS, sentence, watch_in_pages};
 use nsclass_shared::{
     api::NamespaceClassRevision,
-    class::{CompiledItem, ReadClass},
+    class::parse::{CompiledItem, ReadClass},
     json::Json,
     mutex::lock,
     names::REVISION_LABEL,

@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 use arc_swap::ArcSwapOption;
 use kube::Client;
 use nsclass_runtime::{SchemaReader, sentence};
-use nsclass_shared::{class::schema::Schemas, identity::is_built_in};
+use nsclass_shared::{class::check::schema::Schemas, identity::is_built_in};
 use tokio::{
     sync::Notify,
     time::{sleep, timeout},

@@ -6,7 +6,7 @@
 use nsclass_shared::{
     class::{
         finding::{Finding, Reason, Severity},
-        missing::SelectorField,
+        parse::missing::SelectorField,
         path::FieldPath,
         rights::State,
     },

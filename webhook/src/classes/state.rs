@@ -2,8 +2,8 @@
 
 use nsclass_shared::{
     class::{
-        MAX_AT_ONCE, ReadClass, Spec, Unreadable,
         finding::{Finding, Reason},
+        parse::{MAX_AT_ONCE, ReadClass, Spec, Unreadable},
         path::FieldPath,
         rights::State,
     },

@@ -15,7 +15,7 @@ use kube::{
 use nsclass_runtime::{TextObject, WATCH_SECONDS, watch_in_pages};
 use nsclass_shared::{
     api::NamespaceClass,
-    class::{keys::ClassKeys, rights::to_suspend},
+    class::{render::keys::ClassKeys, rights::to_suspend},
     mutex::lock,
 };
 use prometheus::IntCounter;

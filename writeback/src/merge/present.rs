@@ -7,7 +7,7 @@ use std::{
 };
 
 use nsclass_manifests::identity::LiveId;
-use nsclass_shared::class::exception::Exceptions;
+use nsclass_shared::class::render::exception::Exceptions;
 use serde_json::Value;
 
 use super::{

@@ -16,8 +16,7 @@ use kube::{
 use nsclass_reconcile::live::object::Ownership;
 use nsclass_shared::{
     api::NamespaceClassBinding,
-    class::rank::Rank,
-    identity::{GroupKind, ObjectIdentity},
+    identity::{GroupKind, ObjectIdentity, rank::Rank},
     names::{CLASS_LABEL, MANAGED_LABEL, OBJECT_NAMESPACE_LABEL},
     scope::Verdict,
     text::first_few,

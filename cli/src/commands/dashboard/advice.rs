@@ -3,7 +3,7 @@
 use nsclass_reconcile::rollout::promote_command;
 use nsclass_shared::{
     api::ClassStatus,
-    class::inputs::{InputSource, InputValue},
+    class::parse::inputs::{InputSource, InputValue},
     names::{CLASS_LABEL, GUARDED_PREFIX},
     reason::{Reason, Remark},
     text::nearest,

@@ -12,7 +12,7 @@ use nsclass_reconcile::class::status::NamespaceSummary;
 use nsclass_runtime::sentence;
 use nsclass_shared::{
     api::{ClassStatus, Rollout, conditions, get_condition},
-    class::{OwnRollout, rollout_source},
+    class::parse::{OwnRollout, rollout_source},
     config::Settings,
     names::{CLASS_LABEL, WHEN_ANNOTATION},
     reason::Reason,

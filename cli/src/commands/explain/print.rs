@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use nsclass_reconcile::namespace::failure_message;
-use nsclass_shared::class::{inputs::InputValue, skipped::Skipped};
+use nsclass_shared::class::{parse::inputs::InputValue, render::skipped::Skipped};
 
 use crate::{
     escape::one_line,

@@ -25,7 +25,12 @@ use anyhow::{Result, ensure};
 use clap::Args as ClapArgs;
 use nsclass_manifests::kinds::KindTable;
 use nsclass_shared::{
-    class::{ReadClass, budget::MAX_ITEMS, finding::Finding, guarded::GuardedKeys, policy::Policy, template::Variable},
+    class::{
+        budget::MAX_ITEMS,
+        check::policy::Policy,
+        finding::Finding,
+        parse::{ReadClass, guarded::GuardedKeys, template::Variable},
+    },
     identity::Gvk,
     scope::Selector,
 };

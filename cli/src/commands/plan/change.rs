@@ -16,7 +16,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::{ClassSpec, NamespaceClassBinding},
-    class::exception,
+    class::render::exception,
     identity::ObjectIdentity,
     scope::WatchedNamespace,
     text::first_few,

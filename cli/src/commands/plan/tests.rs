@@ -4,7 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_reconcile::{live::object::LiveObject, object::Refusal, request::Outcome};
 use nsclass_shared::{
-    class::copy::Sources,
+    class::parse::copy::Sources,
     config::Config,
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
@@ -128,8 +128,9 @@ fn failure(effects: &Effects, fail_on: FailOn) -> Option<(u8, String)> {
     report_of(effects, &[fail_on]).verdict.failure.map(|failure| (failure.exit_code, failure.message))
 }
 
-fn losses(effects: &Effects) -> Value {
-    json!(Json::of(&report_of(effects, &[])))["losses"].clone()
+fn losses(effects: &Effects) -> Vec<String> {
+    let json = json!(Json::of(&report_of(effects, &[])));
+    serde_json::from_value(json["losses"].clone()).unwrap_or_default()
 }
 
 fn team(port: u16, more: &[Value]) -> (String, DynamicObject) {

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, bail};
 use ipnet::IpNet;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use nsclass_shared::class::value_rules::parse_range;
+use nsclass_shared::class::check::value_rules::parse_range;
 use serde::Deserialize;
 use serde_json::Value;
 

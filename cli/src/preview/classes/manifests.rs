@@ -16,7 +16,10 @@ use nsclass_reconcile::{
 use nsclass_shared::{
     api::{Adoption, NamespaceClassBinding, Revision},
     class::{
-        CompiledClass, CompiledItem, finding::ItemRef, path::FieldPath, render::RenderedObject, variables::Variables,
+        finding::ItemRef,
+        parse::{CompiledClass, CompiledItem, variables::Variables},
+        path::FieldPath,
+        render::RenderedObject,
     },
     identity::ObjectIdentity,
     mutex::lock,

@@ -5,9 +5,8 @@ use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding},
     class::{
+        check::selection::{self, Choice, Selecting, choose},
         path::FieldPath,
-        selection,
-        selection::{Choice, Selecting, choose},
     },
     config::Settings,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},

@@ -5,9 +5,8 @@ use std::{collections::HashMap, sync::Arc};
 use nsclass_shared::{
     api::{Assessment, Literal, Revision, Rollout},
     class::{
-        CompiledClass, ReadClass, Unreadable, compose,
         finding::{Finding, sentences},
-        guarded::GuardedKeys,
+        parse::{CompiledClass, ReadClass, Unreadable, compose, guarded::GuardedKeys},
     },
     config::Settings,
     kinds::Kinds,

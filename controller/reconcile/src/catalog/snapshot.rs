@@ -7,7 +7,10 @@ use std::{
 
 use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
-    class::{CompiledItem, copy::Source, finding::Finding, guarded::GuardedKeys},
+    class::{
+        finding::Finding,
+        parse::{CompiledItem, copy::Source, guarded::GuardedKeys},
+    },
     config::Settings,
     kinds::Kinds,
     names::FINALIZER,

@@ -9,7 +9,11 @@ use kube::ResourceExt;
 use nsclass_quantity::nanos;
 use nsclass_shared::{
     api::Drift,
-    class::{CompiledClass, guarded::GuardedKeys, policy::Policy, render::RenderedObject, variables::Variables},
+    class::{
+        check::policy::Policy,
+        parse::{CompiledClass, guarded::GuardedKeys, variables::Variables},
+        render::RenderedObject,
+    },
     identity::Gvk,
     kinds::Scope,
     scope::WatchedNamespace,
@@ -106,7 +110,7 @@ fn smallest_limits(class: &CompiledClass<'_>, namespace: &WatchedNamespace, guar
 /// Whether the object is a quota that a tenant cannot get around.
 fn is_firm_quota(object: &RenderedObject, class: &CompiledClass<'_>, guarded: &GuardedKeys) -> bool {
     let items = class.items().iter().filter(|item| *item.item_ref() == object.item);
-    let leaves = items.flat_map(nsclass_shared::class::CompiledItem::leaves);
+    let leaves = items.flat_map(nsclass_shared::class::parse::CompiledItem::leaves);
     let spec = &object.manifest["spec"];
     object.gvk.group_kind().is("", "ResourceQuota")
         && object.settings.drift == Drift::Repair

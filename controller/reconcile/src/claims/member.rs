@@ -22,7 +22,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::{Assessment, NamespaceClaim},
-    class::{keys::LAGGING_MARK, list},
+    class::{parse::list, render::keys::LAGGING_MARK},
     names::{CLAIMS_PREFIX, CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL},
     scope::{HomeState, Verdict, WatchedNamespace},
     suspension::is_suspended,

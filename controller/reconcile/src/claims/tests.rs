@@ -337,7 +337,7 @@ fn c112_a_former_home_gives_no_default_and_withdraws_neither_a_setting_nor_an_un
         merge(own.annotations_mut(), &json!({ key: value }));
         settle(&mut home, &class, 0);
         assert_eq!(home.members["blue--a"].annotations()[key], expected);
-        let withdrawn = nsclass_shared::class::keys::lagging_keys(home.members["blue--a"].annotations());
+        let withdrawn = nsclass_shared::class::render::keys::lagging_keys(home.members["blue--a"].annotations());
         assert_eq!(withdrawn.collect::<Vec<_>>(), [key], "{value:?}");
     }
 }

@@ -4,7 +4,10 @@
 use jiff::Timestamp;
 use nsclass_shared::{
     api::{NamespaceClassBinding, Revision, conditions},
-    class::{CompiledClass, finding::ItemRef, guarded::GuardedKeys, variables::Variables, wait_for::WaitFor},
+    class::{
+        finding::ItemRef,
+        parse::{CompiledClass, guarded::GuardedKeys, variables::Variables, wait_for::WaitFor},
+    },
     identity::ObjectIdentity,
     text::{excerpt, first_few, quoted},
 };

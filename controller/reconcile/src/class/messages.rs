@@ -5,7 +5,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{CanaryRecord, FailedItem, conditions, get_condition},
-    class::variables::Variables,
+    class::parse::variables::Variables,
     reason::{Reason, Remark},
     text::{and_more, before_remedy, first_few},
 };

@@ -22,7 +22,7 @@ pub struct ClassNow<'a> {
     pub name: &'a str,
     /// `metadata.generation`.
     pub generation: i64,
-    /// The condition `Accepted`, from [`nsclass_shared::class::validate`].
+    /// The condition `Accepted`, from [`nsclass_shared::class::check::validate`].
     pub accepted: Assessment,
     /// The class that has the annotation `nsclass.io/suspend: "true"`: this one, or one that it includes.
     pub suspended: Option<&'a str>,

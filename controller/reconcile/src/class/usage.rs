@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
     api::{BindingSpec, BindingStatus, Failures, NamespaceClassBinding, conditions, get_condition},
-    class::{CompiledClass, finding::ItemRef, selection::Selecting},
+    class::{check::selection::Selecting, finding::ItemRef, parse::CompiledClass},
     config::Settings,
     names::{CLASS_LABEL, SELECTED_ANNOTATION},
     reason::Reason,

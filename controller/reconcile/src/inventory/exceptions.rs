@@ -5,7 +5,7 @@ use nsclass_shared::{
         BindingStatus,
         ExceptionState::{Active, Ending},
     },
-    class::exception::names,
+    class::render::exception::names,
     identity::ObjectIdentity,
 };
 

@@ -8,11 +8,8 @@ use std::collections::BTreeMap;
 
 use nsclass_shared::{
     api::{FieldEntry, FieldId, Host},
-    class::{
-        rank::Rank,
-        value_rules::{is_older_version, is_weaker_level},
-    },
-    identity::ObjectIdentity,
+    class::check::value_rules::{is_older_version, is_weaker_level},
+    identity::{ObjectIdentity, rank::Rank},
     names::POD_SECURITY_LABEL,
 };
 

@@ -2,8 +2,7 @@
 
 use nsclass_shared::{
     api::{InventoryEntry, LostElement, Revision, Unknown},
-    class::rank::Rank,
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
 };
 
 use super::{fate::Fate, lifecycle::Lifecycle};

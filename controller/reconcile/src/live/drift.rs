@@ -53,7 +53,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use nsclass_shared::{class::ItemSettings, identity::ObjectIdentity};
+    use nsclass_shared::{class::parse::ItemSettings, identity::ObjectIdentity};
 
     fn desired(exact: bool) -> Desired {
         Desired {

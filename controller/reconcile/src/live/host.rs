@@ -9,7 +9,7 @@
 
 use nsclass_shared::{
     api::{FieldEntry, FieldId, Host},
-    class::is_item_annotation,
+    class::parse::is_item_annotation,
     text::excerpt,
 };
 use serde_json::{Value, json};

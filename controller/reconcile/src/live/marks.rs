@@ -8,8 +8,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_shared::{
     api::Drift,
-    class::rank::Rank,
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
     names::{
         ADOPT_FOR_ANNOTATION, DRIFT_ANNOTATION, ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, ITEM_CLASS_ANNOTATION,
         LEFT_BEHIND_ANNOTATION, MANAGED_LABEL, OBJECT_ANNOTATION, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL,

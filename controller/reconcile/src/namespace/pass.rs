@@ -14,7 +14,11 @@ mod turn;
 
 use std::collections::BTreeMap;
 
-use nsclass_shared::{api::Host, class::rank::Rank, identity::ObjectIdentity, reason::Reason};
+use nsclass_shared::{
+    api::Host,
+    identity::{ObjectIdentity, rank::Rank},
+    reason::Reason,
+};
 
 use super::{
     access::{condition::Holders, remaining::PassResult},

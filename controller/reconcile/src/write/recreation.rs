@@ -6,7 +6,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_quantity::nanos;
-use nsclass_shared::{class::rank::Rank, reason::Reason};
+use nsclass_shared::{identity::rank::Rank, reason::Reason};
 use serde_json::Value;
 
 use crate::object::{Desired, Refusal};
@@ -150,7 +150,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use nsclass_shared::{class::ItemSettings, identity::ObjectIdentity};
+    use nsclass_shared::{class::parse::ItemSettings, identity::ObjectIdentity};
 
     fn desired(kind: &str, spec: &Value) -> Desired {
         Desired {

@@ -26,7 +26,7 @@ use nsclass_reconcile::{
     write::Write,
 };
 use nsclass_runtime::Scoped;
-use nsclass_shared::{class::rank::Rank, reason::Reason};
+use nsclass_shared::{identity::rank::Rank, reason::Reason};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 

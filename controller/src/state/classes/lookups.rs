@@ -12,7 +12,7 @@ use nsclass_reconcile::{
 use nsclass_runtime::{Scopes, ServedKinds};
 use nsclass_shared::{
     api::Revision,
-    class::{CompiledClass, CompiledItem, copy::Sources},
+    class::parse::{CompiledClass, CompiledItem, copy::Sources},
     config::Settings,
 };
 

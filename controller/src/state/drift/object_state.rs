@@ -1,7 +1,7 @@
 //! The state of an object that a watch reported, and whether it differs from the inventory entry.
 
 use kube::{Resource, ResourceExt};
-use nsclass_shared::{api::InventoryEntry, class::rank::Rank, names};
+use nsclass_shared::{api::InventoryEntry, identity::rank::Rank, names};
 
 use crate::api::seen::Seen;
 

@@ -7,7 +7,11 @@
 use std::collections::{BTreeMap, HashMap};
 
 use nsclass_reconcile::namespace::{Report, Suspect};
-use nsclass_shared::{api::InventoryEntry, class::rank::Rank, identity::ObjectIdentity, reason::Reason};
+use nsclass_shared::{
+    api::InventoryEntry,
+    identity::{ObjectIdentity, rank::Rank},
+    reason::Reason,
+};
 use tokio::time::Instant;
 
 use super::{PossibleDrift, Wake, conflict::Conflict, object_state::ObjectState};

@@ -1,7 +1,7 @@
 use serde_json::{Value, json};
 
 use super::NamespaceClass;
-use crate::{api::namespace_class_crd, class::ReadClass};
+use crate::{api::namespace_class_crd, class::parse::ReadClass};
 
 /// A class with every field of the spec, and no default value.
 fn complete() -> Value {

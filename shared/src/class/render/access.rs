@@ -9,15 +9,12 @@ use serde_json::Value;
 use super::{filled, name};
 use crate::{
     class::{
-        CompiledItem,
         budget::{MAX_OBJECT_BYTES, json_bytes},
-        list::List,
+        check::trust,
+        parse::{CompiledItem, list::List, variables::Variables},
         path::{FieldPath, Step},
-        rank::Rank,
-        trust,
-        variables::Variables,
     },
-    identity::RBAC_GROUP,
+    identity::{RBAC_GROUP, rank::Rank},
     names::HOME_LABEL,
     text::excerpt,
     validity::is_label_value,

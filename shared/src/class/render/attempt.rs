@@ -5,17 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{NAME, RenderedObject, Renderer, Withheld, lists::Room, object};
 use crate::{
     class::{
-        CompiledItem,
         budget::{self, MAX_CLASS_BYTES},
-        condition::Holds,
-        duplicates,
+        check::{placement, trust},
         finding::{Finding, ItemRef, Reason, most_of},
+        parse::{CompiledItem, condition::Holds, duplicates, template::Input},
         path::FieldPath,
-        placement,
-        rank::Rank,
-        template::Input,
-        trust,
     },
+    identity::rank::Rank,
     kinds::Scope,
 };
 

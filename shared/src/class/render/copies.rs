@@ -5,8 +5,8 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::{RenderedItems, RenderedObject, Withheld};
 use crate::{
     class::{
-        copy::{Source, Sources, keys},
         finding::Reason,
+        parse::copy::{Source, Sources, keys},
         path::FieldPath,
     },
     manifest::Manifest,

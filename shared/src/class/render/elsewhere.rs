@@ -11,7 +11,10 @@ use serde_json::Value;
 use super::{filled, name};
 use crate::{
     api::LostElement,
-    class::{CompiledClass, CompiledItem, condition::Holds, guarded::GuardedKeys, path::Step, variables::Variables},
+    class::{
+        parse::{CompiledClass, CompiledItem, condition::Holds, guarded::GuardedKeys, variables::Variables},
+        path::Step,
+    },
     identity::ObjectIdentity,
 };
 

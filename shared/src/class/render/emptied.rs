@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::access::is_built_in_network_policy;
 use crate::{
     class::{
-        CompiledItem,
+        parse::CompiledItem,
         path::{FieldPath, Step},
     },
     identity::RBAC_GROUP,

@@ -22,16 +22,16 @@ use super::{
 };
 use crate::{
     class::{
-        CompiledItem, Leaf,
-        condition::Holds,
+        check::{roles::is_role_binding, trust},
         finding::most_of,
-        rank::Rank,
-        roles::is_role_binding,
-        template::{Input, Operand, Variable},
-        trust,
-        variables::Variables,
+        parse::{
+            CompiledItem, Leaf,
+            condition::Holds,
+            template::{Input, Operand, Variable},
+            variables::Variables,
+        },
     },
-    identity::{GroupKind, Gvk, RBAC_GROUP},
+    identity::{GroupKind, Gvk, RBAC_GROUP, rank::Rank},
 };
 
 /// Variables by name, as a binding records them.

@@ -8,15 +8,13 @@ use std::collections::BTreeMap;
 use super::object::{self, Element};
 use crate::{
     class::{
-        CompiledClass, CompiledItem, Leaf,
         budget::MAX_ITEMS,
-        condition::Holds,
+        check::trust,
         finding::{Finding, Severity},
-        guarded::GuardedKeys,
-        inputs::BadValue,
-        template::Variable,
-        trust,
-        variables::Variables,
+        parse::{
+            CompiledClass, CompiledItem, Leaf, condition::Holds, guarded::GuardedKeys, inputs::BadValue,
+            template::Variable, variables::Variables,
+        },
     },
     identity::Gvk,
     kinds::Scope,

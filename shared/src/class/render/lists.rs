@@ -4,12 +4,10 @@ use std::collections::BTreeSet;
 
 use crate::{
     class::{
-        CompiledItem,
         budget::{MAX_ITEMS, MAX_VALUES},
         finding::{Finding, Reason},
-        list,
+        parse::{CompiledItem, list, variables::Variables},
         path::FieldPath,
-        variables::Variables,
     },
     json::Json,
 };

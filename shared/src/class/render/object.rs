@@ -17,19 +17,18 @@ use super::{
 };
 use crate::{
     class::{
-        CompiledItem, Leaf, Repeat, annotations, bad_name, budget,
-        budget::MAX_OBJECT_BYTES,
+        budget::{self, MAX_OBJECT_BYTES},
+        check::{placement, trust},
         finding::{Finding, Reason},
-        list,
+        parse::{
+            CompiledItem, Leaf, Repeat, annotations, bad_name, list, repeat,
+            template::{EvaluateError, Template, Variable},
+            too_large,
+            variables::Variables,
+        },
         path::{FieldPath, Step},
-        placement,
-        rank::Rank,
-        repeat,
-        template::{EvaluateError, Template, Variable},
-        too_large, trust,
-        variables::Variables,
     },
-    identity::{Gvk, ObjectIdentity, RBAC_GROUP, is_built_in},
+    identity::{Gvk, ObjectIdentity, RBAC_GROUP, is_built_in, rank::Rank},
     kinds::{Kinds, Scope},
     names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION, WHEN_ANNOTATION},
     text::{excerpt, first_few},

@@ -10,11 +10,13 @@ use serde_json::Value;
 use super::object;
 use crate::{
     class::{
-        CompiledItem,
-        condition::{Condition, Holds},
         finding::{Finding, Reason},
+        parse::{
+            CompiledItem,
+            condition::{Condition, Holds},
+            variables::Variables,
+        },
         path::{FieldPath, Step},
-        variables::Variables,
     },
     identity::Gvk,
     kinds::Scope,

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::{access::is_built_in_network_policy, cilium};
-use crate::class::{
-    CompiledItem, Leaf,
-    path::{FieldPath, Step},
-    rank::Rank,
-    trust,
-    variables::Variables,
+use crate::{
+    class::{
+        check::trust,
+        parse::{CompiledItem, Leaf, variables::Variables},
+        path::{FieldPath, Step},
+    },
+    identity::rank::Rank,
 };
 
 /// The peers that need a key which the namespace lacks `today`, and which is among the `recorded` ones. A key that the
@@ -71,7 +72,10 @@ mod tests {
 
     use super::*;
     use crate::{
-        class::{ReadClass, guarded::GuardedKeys, policy::Policy},
+        class::{
+            check::policy::Policy,
+            parse::{ReadClass, guarded::GuardedKeys},
+        },
         identity::Gvk,
         kinds::Scope,
     };

@@ -326,7 +326,7 @@ fn c50_a_fallback_leaves_out_a_failing_label_and_no_other_field() {
     let fallback = |label: &str, pods: &str| {
         let metadata = json!({ "name": "q", "labels": { "team": label } });
         let quota = json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": { "hard": { "pods": pods } } });
-        let class = crate::class::ReadClass::of_value("std", json!({ "resources": [quota] })).unwrap().compiled;
+        let class = crate::class::parse::ReadClass::of_value("std", json!({ "resources": [quota] })).unwrap().compiled;
         let blue = Blue::default();
         let made = object::make(&class.items()[0], &scope, &blue.variables(), Some(&blue.variables()));
         made.object.map(|object| object.manifest["spec"]["hard"].clone())

@@ -2,7 +2,7 @@
 //! one bad element of a list would keep every grant that the class takes away.
 
 use super::{NAME, name};
-use crate::class::{CompiledItem, variables::Variables};
+use crate::class::parse::{CompiledItem, variables::Variables};
 
 /// Their names, as patterns with `*`.
 pub(super) fn possible_names(

@@ -25,7 +25,7 @@ use jiff::Timestamp;
 use super::{Needed, Object, Right, Verb, WRITES, on_kind, rights_of};
 use crate::{
     api::ClassSpec,
-    class::{CompiledItem, ReadClass, Unreadable},
+    class::parse::{CompiledItem, ReadClass, Unreadable},
     identity::{GroupKind, Gvk},
     names::{GROUP, VERSION},
 };

@@ -2,7 +2,7 @@
 
 use super::{Object, Right, Verb};
 use crate::{
-    class::CompiledItem,
+    class::parse::CompiledItem,
     identity::{Gvk, RBAC_GROUP},
 };
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::{
-    class::{ReadClass, finding::sentences},
+    class::{finding::sentences, parse::ReadClass},
     testing::{RBAC, config_map, manifest},
 };
 

@@ -2,7 +2,7 @@
 //! policy, and the verb on a resource such as `tier.networkpolicies`.
 
 use super::{Object, Right, Verb};
-use crate::{class::CompiledItem, identity::Gvk};
+use crate::{class::parse::CompiledItem, identity::Gvk};
 
 const GROUP: &str = "projectcalico.org";
 const TIERS: &str = "tiers";

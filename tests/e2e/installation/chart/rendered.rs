@@ -4,8 +4,8 @@ use std::{collections::BTreeSet, fs};
 
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::{
-    class::rank::RANKED_KINDS,
     config::{Config, Settings},
+    identity::rank::RANKED_KINDS,
     names::controller_lease,
 };
 use nsclass_testkit::helm::{CHART, chart_file};

@@ -6,7 +6,7 @@ use kube::{
     Api, Client,
     api::{ApiResource, DynamicObject, GroupVersionKind, PostParams},
 };
-use nsclass_shared::class::{ReadClass, finding::Finding, value_rules};
+use nsclass_shared::class::{check::value_rules, finding::Finding, parse::ReadClass};
 use nsclass_testkit::size;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};

@@ -19,9 +19,9 @@ use nsclass_reconcile::{
 };
 use nsclass_shared::{
     api::{BindingStatus, Drift, Host, NamespaceClassBinding, OnDelete, OptOutDelay},
-    class::{ItemSettings, rank::Rank},
+    class::parse::ItemSettings,
     config::NamespaceFinalizer,
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
     reason::Reason,
     scope::Verdict,
 };

@@ -1,7 +1,7 @@
 //! The server accepts larger classes than the operator, so the limit of 1 MiB (class.md C18) is the operator's.
 
 use anyhow::{Context, Result, ensure};
-use nsclass_shared::class::{CompiledClass, finding::sentences};
+use nsclass_shared::class::{finding::sentences, parse::CompiledClass};
 use serde_json::{Value, json};
 
 use super::{class, client, create_class, refusal};

@@ -12,8 +12,10 @@ use kube::{
 use nsclass_shared::{
     api::NamespaceClass,
     class::{
-        CompiledClass, ReadClass, finding::sentences, guarded::GuardedKeys, policy::Policy, render::RenderedItems,
-        variables::Variables,
+        check::policy::Policy,
+        finding::sentences,
+        parse::{CompiledClass, ReadClass, guarded::GuardedKeys, variables::Variables},
+        render::RenderedItems,
     },
     identity::Gvk,
     kinds::Scope,

@@ -8,7 +8,7 @@ use kube::{
     Api, ResourceExt,
     api::{ListParams, Patch, PatchParams},
 };
-use nsclass_shared::class::template::Template;
+use nsclass_shared::class::parse::template::Template;
 use nsclass_testkit::{ScratchDir, eventually, helm::Helm};
 use serde_json::{Value, json};
 

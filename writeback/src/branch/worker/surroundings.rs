@@ -9,7 +9,7 @@ use kube::{
 };
 use nsclass_manifests::{folder::Folder, identity::LiveId};
 use nsclass_runtime::{KeepManagedFields, Scoped, ScopedClient};
-use nsclass_shared::{class::exception::Exceptions, names::CLASS_LABEL};
+use nsclass_shared::{class::render::exception::Exceptions, names::CLASS_LABEL};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 

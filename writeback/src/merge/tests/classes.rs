@@ -4,9 +4,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_shared::{
     api::Conflicts,
-    class::exception::Exceptions,
-    names,
-    names::{EXCEPT_ANNOTATION, FIELD_MANAGER, MANAGED_LABEL, OBJECT_ANNOTATION},
+    class::render::exception::Exceptions,
+    names::{self, EXCEPT_ANNOTATION, FIELD_MANAGER, MANAGED_LABEL, OBJECT_ANNOTATION},
 };
 use serde_json::{Value, json};
 

@@ -20,7 +20,7 @@ use nsclass_manifests::{
 };
 use nsclass_shared::{
     api::Add,
-    class::exception::Exceptions,
+    class::render::exception::Exceptions,
     names::{ADD_ANNOTATION, PRUNE_ANNOTATION},
     scope::Selector,
 };

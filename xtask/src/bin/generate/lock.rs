@@ -3,7 +3,7 @@
 use std::fs;
 
 use anyhow::{Context, Result};
-use nsclass_shared::class::rank::{RANKED_KINDS, Rank, RankedKind};
+use nsclass_shared::identity::rank::{RANKED_KINDS, Rank, RankedKind};
 
 use crate::{
     markdown::{code, table},

@@ -51,7 +51,7 @@ const GENERATORS: &[Generator] = &[
     Generator { dir: "docs", files: guide::pages },
     Generator { dir: "docs/reference", files: reference::pages },
     Generator { dir: "manifests/src/live", files: defaults::table },
-    Generator { dir: "shared/src/class/schema", files: newer_fields::list },
+    Generator { dir: "shared/src/class/check/schema", files: newer_fields::list },
 ];
 
 /// Writes the generated files of this repository.

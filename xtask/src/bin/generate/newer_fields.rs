@@ -3,7 +3,7 @@
 use std::{fs, path::Path, process::Command};
 
 use anyhow::{Context, Result, ensure};
-use nsclass_shared::class::schema::Schemas;
+use nsclass_shared::class::check::schema::Schemas;
 use serde_json::{Map, Value, json};
 
 use crate::{defaults::MODULE, tree::GeneratedFile};

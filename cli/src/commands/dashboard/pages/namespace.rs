@@ -6,7 +6,7 @@ use anyhow::Result;
 use k8s_openapi::api::core::v1::Event;
 use maud::{Markup, html};
 use nsclass_reconcile::object::Failure;
-use nsclass_shared::class::{inputs::InputValue, secret_values::HIDDEN};
+use nsclass_shared::class::parse::{inputs::InputValue, secret_values::HIDDEN};
 
 use super::{
     super::{
@@ -258,7 +258,6 @@ fn event(view: &View<'_>, event: &Event) -> Markup {
 mod tests {
     use nsclass_reconcile::namespace::failure_message;
     use nsclass_shared::{
-        class::secret_values::HIDDEN,
         identity::{GroupKind, ObjectIdentity},
         reason::Reason,
     };

@@ -13,7 +13,7 @@ use cel::{
     common::ast::{CallExpr, ComprehensionExpr, EntryExpr, Expr, LiteralValue, operators as op},
     parser::Parser,
 };
-use nsclass_shared::class::template::Variable;
+use nsclass_shared::class::parse::template::Variable;
 use serde_json::{Value, json};
 
 use super::{

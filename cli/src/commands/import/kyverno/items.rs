@@ -6,10 +6,8 @@ use anyhow::Result;
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope};
 use nsclass_runtime::sentence;
 use nsclass_shared::{
-    class::{
-        rank::Rank,
-        template::{OPEN, Variable},
-    },
+    class::parse::template::{OPEN, Variable},
+    identity::rank::Rank,
     names::{FOR_EACH_ANNOTATION, FROM_ANNOTATION},
     scope::Selector,
     validity::is_dns_label,

@@ -5,7 +5,7 @@ use kube::{
     Api, ResourceExt,
     api::{DynamicObject, ListParams},
 };
-use nsclass_shared::{class::copy::Source, scope::Selector};
+use nsclass_shared::{class::parse::copy::Source, scope::Selector};
 
 use crate::{cluster::block_on, connection::connect, pages};
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use nsclass_shared::{
     class::{
         budget::MAX_CLASS_BYTES,
-        template::{OPEN, Variable},
+        parse::template::{OPEN, Variable},
     },
     names::NAMESPACE_NAME_LABEL,
 };

@@ -1,4 +1,4 @@
-use nsclass_shared::class::{policy::Policy, variables::Variables};
+use nsclass_shared::class::{check::policy::Policy, parse::variables::Variables};
 
 use super::*;
 

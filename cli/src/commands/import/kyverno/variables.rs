@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use jmespath::ast::{Ast, Comparator};
-use nsclass_shared::class::template::{CLOSE, OPEN, Variable};
+use nsclass_shared::class::parse::template::{CLOSE, OPEN, Variable};
 use serde_json::{Value, json};
 
 use super::term::Term;

@@ -9,10 +9,12 @@ use anyhow::{Context, Result};
 use nsclass_manifests::edit::new_file;
 use nsclass_shared::{
     class::{
-        ReadClass, budget::MAX_ITEMS, finding::Finding, guarded::GuardedKeys, policy::Policy, rank::Rank,
-        schema::Schemas,
+        budget::MAX_ITEMS,
+        check::{policy::Policy, schema::Schemas},
+        finding::Finding,
+        parse::{ReadClass, guarded::GuardedKeys},
     },
-    identity::{Gvk, ObjectIdentity},
+    identity::{Gvk, ObjectIdentity, rank::Rank},
     kinds::Scope,
     names::{FOR_EACH_ANNOTATION, WHEN_ANNOTATION},
 };

@@ -5,8 +5,7 @@
 
 use nsclass_shared::{
     api::InputType,
-    class::rank::Rank,
-    identity::{ObjectIdentity, RBAC_GROUP},
+    identity::{ObjectIdentity, RBAC_GROUP, rank::Rank},
 };
 
 use super::{

@@ -1,11 +1,8 @@
 //! Finds whom a network policy admits.
 
 use nsclass_shared::{
-    class::{
-        path::{FieldPath, Step},
-        rank::Rank,
-    },
-    identity::GroupKind,
+    class::path::{FieldPath, Step},
+    identity::{GroupKind, rank::Rank},
     names::FOR_EACH_ANNOTATION,
 };
 use serde_json::Value;

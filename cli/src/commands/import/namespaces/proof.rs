@@ -9,7 +9,7 @@ use kube::ResourceExt;
 use nsclass_reconcile::namespace::ClassState;
 use nsclass_shared::{
     api::InputType,
-    class::copy::Sources,
+    class::parse::copy::Sources,
     config::Config,
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,

@@ -7,8 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use nsclass_shared::{
     api::InputType,
-    class::rank::Rank,
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
     names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX},
     text::{counted, few, first_few},
 };

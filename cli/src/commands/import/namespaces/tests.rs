@@ -4,7 +4,11 @@ mod new_namespaces;
 use std::fmt::Write;
 
 use nsclass_shared::{
-    class::{ReadClass, finding::Finding, guarded::GuardedKeys, policy::Policy, variables::Variables},
+    class::{
+        check::policy::Policy,
+        finding::Finding,
+        parse::{ReadClass, guarded::GuardedKeys, variables::Variables},
+    },
     identity::Gvk,
     kinds::Scope,
 };

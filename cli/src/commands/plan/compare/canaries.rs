@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kube::ResourceExt;
 use nsclass_reconcile::catalog::{Catalog, ParsedClass};
 use nsclass_shared::{
-    class::CompiledClass,
+    class::parse::CompiledClass,
     scope::WatchedNamespace,
     text::{few, first_few},
 };

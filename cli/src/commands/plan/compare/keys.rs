@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::NamespaceClassBinding,
-    class::{ReadClass, template::Variable},
+    class::parse::{ReadClass, template::Variable},
     identity::RBAC_GROUP,
     scope::WatchedNamespace,
 };

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use nsclass_shared::{
-    class::{CompiledItem, budget::MAX_LEVELS, path::Step},
+    class::{budget::MAX_LEVELS, parse::CompiledItem, path::Step},
     json::Json,
 };
 use serde_json::Value;

@@ -20,8 +20,8 @@ use nsclass_reconcile::{
 };
 use nsclass_shared::{
     api::{Host, Immutable, NamespaceClassBinding, Revision, conditions, get_condition},
-    class::{CompiledItem, rank::Rank},
-    identity::ObjectIdentity,
+    class::parse::CompiledItem,
+    identity::{ObjectIdentity, rank::Rank},
     names::{FROM_ANNOTATION, RENDERED_ANNOTATION},
     scope::WatchedNamespace,
 };

@@ -15,8 +15,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::NamespaceClass,
-    class::finding::Finding,
-    class::{missing::SelectorField, schema::Schemas},
+    class::{check::schema::Schemas, finding::Finding, parse::missing::SelectorField},
     identity::ObjectIdentity,
     json::ApplyBody,
     scope::WatchedNamespace,

@@ -9,7 +9,7 @@ use kube::{
 };
 use nsclass_manifests::appliers::{self, TOOLS};
 use nsclass_shared::{
-    class::guarded::GuardedKeys,
+    class::parse::guarded::GuardedKeys,
     names::{
         CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL,
         POD_SECURITY_LABEL, SUSPEND_ANNOTATION,

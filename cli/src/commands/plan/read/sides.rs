@@ -10,7 +10,7 @@ use anyhow::{Result, bail, ensure};
 use jiff::Timestamp;
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope};
 use nsclass_shared::{
-    class::{CompiledItem, copy::Content},
+    class::parse::{CompiledItem, copy::Content},
     identity::{Gvk, is_built_in},
     text::first_few,
 };

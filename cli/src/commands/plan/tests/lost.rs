@@ -32,7 +32,7 @@ fn summed_up(cluster: &Cluster, level: Option<&str>, groups: &[&str]) -> Effects
 
 #[test]
 fn c133_a_lower_level_and_a_lost_role_are_losses_and_their_opposites_are_not() {
-    let lost = |level, groups: &[&str]| summed_up(&cluster(), level, groups).losses.join("\n");
+    let lost = |level, groups: &[&str]| losses(&summed_up(&cluster(), level, groups)).join("\n");
     assert_eq!(lost(Some("restricted"), &["devs", "ops", "support"]), "");
     assert_eq!(lost(Some("baseline"), &["devs"]), "Group ops loses ClusterRole view in ns-0");
     assert_eq!(
@@ -54,7 +54,7 @@ fn c133_a_suspension_only_delays_a_loss() {
         "ns-0: the enforced level falls from baseline to privileged",
         "Group ops loses ClusterRole view in ns-0, when the suspension ends",
     ];
-    assert_eq!(losses(&effects), json!(expected));
+    assert_eq!(losses(&effects), expected);
     assert!(expected.iter().all(|line| text(&effects).contains(line)), "{}", text(&effects));
 }
 
@@ -83,7 +83,7 @@ fn c140_a_lost_limit_counts_under_a_suspension_and_is_not_checked_under_another_
     let mut suspended = Cluster::settled(&[limiting("pods")], teams(1));
     let mut of_other_instance = suspended.clone();
     suspended.namespaces[0].annotations_mut().insert(SUSPEND_ANNOTATION.to_owned(), "true".to_owned());
-    assert_eq!(losses(&summed_up(&suspended)), json!(["ns-0: no quota limits pods any more"]));
+    assert_eq!(losses(&summed_up(&suspended)), ["ns-0: no quota limits pods any more"]);
 
     "blue".clone_into(&mut Arc::make_mut(of_other_instance.bindings.get_mut("ns-0").unwrap()).spec.instance);
     assert!(matches!(failure(&summed_up(&of_other_instance), FailOn::Losses), Some((2, _))));
@@ -112,7 +112,7 @@ fn c141_a_role_that_is_adopted_together_with_its_binding_is_compared() {
 
     let adopting = edit(class("team", &json!({ "adoption": "Adopt", "resources": objects(&["get"]) })));
     let effects = compare(&Cluster::settled(&[], teams(1)), &adopting, &environment(), &existing).unwrap().0;
-    assert_eq!(losses(&effects), json!(["Group devs loses list on pods in ns-0, because Role dev changes"]));
+    assert_eq!(losses(&effects), ["Group devs loses list on pods in ns-0, because Role dev changes"]);
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn c80_without_dry_runs_a_note_names_the_changed_objects_that_may_be_recreated()
                 [map("changed", &json!({ "v": value })), map("same", &json!({})), map(value, &json!({})), binding];
             class("team", &json!({ "immutable": immutable, "resources": items }))
         };
-        dry_runs::unchecked_recreations(&Cluster::settled(&[team("view")], teams(2)).plan(&edit(team("edit"))))
+        dry_runs::unchecked_recreations(&Cluster::settled(&[team("view")], teams(2)).plan(&edit(team("edit"))).groups)
     };
     assert!(note("Recreate").unwrap().ends_with("whether that happens to ConfigMap changed, add --check"));
     assert_eq!(note("Report"), None);

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use kube::{Client, ResourceExt};
 use nsclass_reconcile::catalog::Catalog;
-use nsclass_shared::{class::review::Known, identity::ObjectIdentity};
+use nsclass_shared::{class::check::Known, identity::ObjectIdentity};
 
 use super::{
     dry_runs::{self, Check, Server},

@@ -23,7 +23,7 @@ use nsclass_reconcile::{
 use nsclass_runtime::{ServedKinds, try_to_create};
 use nsclass_shared::{
     api::Host,
-    class::schema::Schemas,
+    class::check::schema::Schemas,
     identity::ObjectIdentity,
     names::{MANAGED_LABEL, SOURCE_VERSION_ANNOTATION},
     reason::Reason,

@@ -3,7 +3,7 @@
 use futures::FutureExt;
 use nsclass_reconcile::live::role_binding::is_role_binding;
 use nsclass_shared::{
-    class::{ReadClass, review::Known},
+    class::{check::Known, parse::ReadClass},
     identity::ObjectIdentity,
 };
 

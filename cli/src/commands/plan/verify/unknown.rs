@@ -7,7 +7,7 @@ use kube::{ResourceExt, api::DynamicObject};
 use nsclass_reconcile::{catalog::Catalog, claims::is_home};
 use nsclass_shared::{
     api::{conditions, get_condition},
-    class::{CompiledItem, ReadClass},
+    class::parse::{CompiledItem, ReadClass},
     names::{SELECTED_ANNOTATION, WHEN_ANNOTATION},
     scope::{Selector, WatchedNamespace},
     text::first_few,

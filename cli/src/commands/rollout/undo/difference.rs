@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_reconcile::catalog::spec_of_revision;
-use nsclass_shared::class::outline::{GivenRole, ItemOutline, Outline};
+use nsclass_shared::class::render::outline::{GivenRole, ItemOutline, Outline};
 use serde_json::{Value, json};
 
 use super::facts::Specs;

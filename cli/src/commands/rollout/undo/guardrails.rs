@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_shared::{
-    class::rank::Rank,
+    identity::rank::Rank,
     names::{ON_DELETE_ANNOTATION, POD_SECURITY_LABEL, WHEN_ANNOTATION},
 };
 use serde_json::{Value, json};

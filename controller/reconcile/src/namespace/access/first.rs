@@ -2,8 +2,8 @@
 
 use nsclass_shared::{
     api::{FieldId, Host},
-    class::{rank::Rank, value_rules::is_weaker_level},
-    identity::ObjectIdentity,
+    class::check::value_rules::is_weaker_level,
+    identity::{ObjectIdentity, rank::Rank},
     names::{EXCEPT_ANNOTATION, POD_SECURITY_LABEL},
     reason::Reason,
     text::first_few,

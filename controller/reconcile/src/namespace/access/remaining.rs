@@ -8,11 +8,8 @@
 use std::collections::BTreeMap;
 
 use nsclass_shared::{
-    class::{
-        rank::Rank,
-        render::{Fallback, gives_access},
-    },
-    identity::ObjectIdentity,
+    class::render::{Fallback, gives_access},
+    identity::{ObjectIdentity, rank::Rank},
     reason::Reason,
     scope::HomeState,
 };

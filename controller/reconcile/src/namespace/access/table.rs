@@ -7,8 +7,8 @@
 
 use nsclass_shared::{
     api::OnDelete,
-    class::{rank::Rank, render::Fallback},
-    identity::GroupKind,
+    class::render::Fallback,
+    identity::{GroupKind, rank::Rank},
 };
 
 use crate::{

@@ -13,7 +13,7 @@ use jiff::Timestamp;
 use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
     api::{Host, NamespaceClassBinding},
-    class::rollout_source,
+    class::parse::rollout_source,
     config::Settings,
     names::{
         ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION,

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_shared::{
     api::{Adoption, BindingStatus, Exception, ExceptionState},
-    class::exception::{Exceptions, is_slip_of, names},
+    class::render::exception::{Exceptions, is_slip_of, names},
     identity::GroupKind,
 };
 

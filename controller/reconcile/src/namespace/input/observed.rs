@@ -9,7 +9,11 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{FieldId, Host, NamespaceClassBinding, NamespaceMetadata},
-    class::{IncludedKeys, finding::Finding, render::Fallbacks, template::Cast},
+    class::{
+        finding::Finding,
+        parse::{IncludedKeys, template::Cast},
+        render::Fallbacks,
+    },
     config::NamespaceFinalizer,
     identity::{GroupKind, ObjectIdentity},
     names,

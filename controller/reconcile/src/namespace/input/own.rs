@@ -11,7 +11,10 @@ use std::{
 
 use nsclass_shared::{
     api::NamespaceClassBinding,
-    class::{CompiledClass, CompiledItem, render::gives_access, template::Variable},
+    class::{
+        parse::{CompiledClass, CompiledItem, template::Variable},
+        render::gives_access,
+    },
     config::Settings,
     identity::{GroupKind, Gvk, ObjectIdentity, RBAC_GROUP},
 };

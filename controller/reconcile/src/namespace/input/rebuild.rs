@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::observed::Search;
 use nsclass_shared::{
     api::{BindingStatus, Host, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, OnDelete},
-    class::rank::Rank,
+    identity::rank::Rank,
     names::{ON_DELETE_ANNOTATION, OWNER_UID_ANNOTATION},
 };
 

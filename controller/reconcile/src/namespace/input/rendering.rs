@@ -9,12 +9,11 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use nsclass_shared::{
     api::{Drift, Host, Immutable, OnDelete},
     class::{
+        check::policy::Policy,
         finding::{sentences, summary},
-        policy::Policy,
-        rank::Rank,
         render::{RenderedItems, RenderedObject, Withheld},
     },
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
     kinds::Scope,
     names,
     reason::Reason,

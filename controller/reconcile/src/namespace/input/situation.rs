@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 
 use nsclass_shared::{
     api::{BindingStatus, FieldId},
-    class::exception::Exceptions,
+    class::render::exception::Exceptions,
     identity::ObjectIdentity,
 };
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{BindingStatus, NamespaceClassBinding},
-    class::{CompiledClass, copy::Sources, variables::Variables},
+    class::parse::{CompiledClass, copy::Sources, variables::Variables},
     config::Settings,
     kinds::Kinds,
     scope::{HomeState, WatchedNamespace},

@@ -4,7 +4,7 @@
 
 use nsclass_shared::{
     api::{FieldId, Host},
-    class::CompiledClass,
+    class::parse::CompiledClass,
     config::Settings,
 };
 

@@ -12,13 +12,12 @@ use kube::core::DynamicObject;
 use nsclass_shared::{
     api::{OnDelete, Revision},
     class::{
-        CompiledClass, CompiledItem, Leaf,
+        parse::{CompiledClass, CompiledItem, Leaf},
         path::Step,
-        rank::Rank,
         render::{Fallback, Fallbacks, RenderedItems, RenderedObject, Renderer, Withheld, gives_access},
     },
     config::Settings,
-    identity::{Gvk, ObjectIdentity},
+    identity::{Gvk, ObjectIdentity, rank::Rank},
     kinds::Scope,
     text::first_few,
 };

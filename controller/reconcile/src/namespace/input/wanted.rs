@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{NamespaceClassBinding, Revision},
-    class::{CompiledClass, template::Variable},
+    class::parse::{CompiledClass, template::Variable},
     config::Settings,
     identity::ObjectIdentity,
     scope::{HomeState, Verdict, WatchedNamespace},

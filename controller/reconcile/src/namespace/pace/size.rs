@@ -7,7 +7,10 @@
 
 use std::collections::BTreeMap;
 
-use nsclass_shared::{api::BindingStatus, class::rank::Rank, identity::GroupKind};
+use nsclass_shared::{
+    api::BindingStatus,
+    identity::{GroupKind, rank::Rank},
+};
 
 use crate::{
     inventory::{

@@ -3,7 +3,10 @@
 
 mod object;
 
-use nsclass_shared::{class::rank::Rank, identity::ObjectIdentity, reason::Reason};
+use nsclass_shared::{
+    identity::{ObjectIdentity, rank::Rank},
+    reason::Reason,
+};
 
 use super::{Pass, Stop};
 use crate::{

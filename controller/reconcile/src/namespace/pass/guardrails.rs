@@ -4,7 +4,11 @@
 //! Three things wait for the guardrails: the removal of old guardrails, the first grants, and the label
 //! `nsclass.io/protected`, which admits pods.
 
-use nsclass_shared::{api::Adoption, class::rank::Rank, identity::GroupKind, reason::Reason};
+use nsclass_shared::{
+    api::Adoption,
+    identity::{GroupKind, rank::Rank},
+    reason::Reason,
+};
 
 use super::{
     Pass, Stop, apply,

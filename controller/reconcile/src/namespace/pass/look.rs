@@ -3,8 +3,7 @@
 
 use nsclass_shared::{
     api::{Host, MAX_INVENTORY, conditions, get_condition},
-    class::rank::Rank,
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
     reason::Reason,
 };
 

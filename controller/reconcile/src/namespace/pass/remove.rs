@@ -3,7 +3,7 @@
 //!
 //! An object leaves the inventory only when it is gone, released, or proved not to be ours (class.md C40, C41).
 
-use nsclass_shared::{class::rank::Rank, reason::Reason};
+use nsclass_shared::{identity::rank::Rank, reason::Reason};
 use serde_json::Value;
 
 use super::{Pass, Stop};

@@ -4,7 +4,7 @@
 
 use nsclass_shared::{
     api::{conditions, get_condition},
-    class::rank::Rank,
+    identity::rank::Rank,
     reason::Reason,
 };
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use nsclass_shared::{
     api::{Adoption, Drift, FieldEntry, FieldId, Host},
-    class::ItemSettings,
+    class::parse::ItemSettings,
     identity::ObjectIdentity,
     names::FIELD_MANAGER,
     reason::Reason,

@@ -12,11 +12,11 @@ use nsclass_shared::{
         ExceptionState::{Active, Ending, Ignored, NoMatch},
         Host, OnDelete, Revision,
     },
-    class::{
-        exception::{Exceptions, names},
+    class::render::exception::{Exceptions, names},
+    identity::{
+        GroupKind, ObjectIdentity,
         rank::{RANKED_KINDS, Rank},
     },
-    identity::{GroupKind, ObjectIdentity},
 };
 
 use super::Records;

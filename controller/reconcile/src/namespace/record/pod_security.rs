@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use nsclass_shared::{
     api::{FieldId, Host},
-    class::value_rules::{is_older_version, is_weaker_level},
+    class::check::value_rules::{is_older_version, is_weaker_level},
     names::{POD_SECURITY_LABEL, POD_SECURITY_VERSION_LABEL},
 };
 use serde_json::Value;

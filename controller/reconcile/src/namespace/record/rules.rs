@@ -9,8 +9,7 @@
 
 use nsclass_shared::{
     api::{Host, OnDelete},
-    class::rank::Rank,
-    identity::{GroupKind, ObjectIdentity},
+    identity::{GroupKind, ObjectIdentity, rank::Rank},
     text::first_few,
 };
 use wildmatch::WildMatch;

@@ -2,8 +2,7 @@
 
 use nsclass_shared::{
     api::{Adoption, Host, OnDelete},
-    class::rank::Rank,
-    identity::ObjectIdentity,
+    identity::{ObjectIdentity, rank::Rank},
     reason::Reason,
 };
 

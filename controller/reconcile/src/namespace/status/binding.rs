@@ -7,7 +7,7 @@ use nsclass_shared::{
         conditions::{ACCESS_REMAINS, IN_SCOPE, MISTYPED_KEYS, READY},
         get_condition,
     },
-    class::keys::Slip,
+    class::render::keys::Slip,
     identity::ObjectIdentity,
     reason::{Hint, Reason, Remark},
     scope::Verdict,

@@ -7,8 +7,8 @@
 
 use nsclass_shared::{
     api::{BindingStatus, FailedItem, Failures, Revision},
-    class::{CompiledItem, rank::Rank},
-    identity::{GroupKind, ObjectIdentity},
+    class::parse::CompiledItem,
+    identity::{GroupKind, ObjectIdentity, rank::Rank},
     reason::Reason,
     text::short_hash,
 };

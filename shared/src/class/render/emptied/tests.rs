@@ -6,7 +6,11 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::{
-    class::{CompiledClass, finding::sentences, guarded::GuardedKeys, policy::Policy, variables::Variables},
+    class::{
+        check::policy::Policy,
+        finding::sentences,
+        parse::{CompiledClass, guarded::GuardedKeys, variables::Variables},
+    },
     identity::Gvk,
     kinds::Scope,
 };

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use nsclass_reconcile::claims::{Amounts, quantity};
-use nsclass_shared::class::value_rules::needs_equal_request_and_limit;
+use nsclass_shared::class::check::value_rules::needs_equal_request_and_limit;
 use serde::Serialize;
 
 use super::pod::Pod;

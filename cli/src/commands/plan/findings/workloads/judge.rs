@@ -5,7 +5,7 @@
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 
 use nsclass_reconcile::claims::quantity;
-use nsclass_shared::{class::value_rules::is_extended, identity::ObjectIdentity};
+use nsclass_shared::{class::check::value_rules::is_extended, identity::ObjectIdentity};
 use serde_json::Value;
 
 use super::{

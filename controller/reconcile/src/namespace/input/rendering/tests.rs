@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use nsclass_shared::{
-    class::{CompiledClass, copy::Content, guarded::GuardedKeys, variables::Variables},
+    class::parse::{CompiledClass, copy::Content, guarded::GuardedKeys, variables::Variables},
     config::Config,
     identity::Gvk,
     names::{FROM_ANNOTATION, SOURCE_VERSION_ANNOTATION},

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use nsclass_shared::{
     api::{FieldId, Revision},
-    class::CompiledClass,
+    class::parse::CompiledClass,
     identity::ObjectIdentity,
 };
 

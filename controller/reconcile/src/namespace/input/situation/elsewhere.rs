@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_shared::{
     api::InventoryEntry,
-    class::{CompiledClass, render::elsewhere::Lists, variables::Variables},
+    class::{
+        parse::{CompiledClass, variables::Variables},
+        render::elsewhere::Lists,
+    },
     identity::ObjectIdentity,
 };
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use nsclass_shared::{
-    api::Adoption, class::inputs::BadValue, identity::ObjectIdentity, names::GUARDED_PREFIX, text::first_few,
+    api::Adoption, class::parse::inputs::BadValue, identity::ObjectIdentity, names::GUARDED_PREFIX, text::first_few,
 };
 
 use super::{leftovers::is_source, managed::Managed};

@@ -9,12 +9,10 @@ use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
     api::InventoryEntry,
     class::{
-        CompiledClass,
-        inputs::BadValue,
-        keys::{ClassKeys, KeyCatalog, Slip, lagging_keys},
-        secret_values::SecretValues,
-        template::Variable,
-        variables::Variables,
+        parse::{
+            CompiledClass, inputs::BadValue, secret_values::SecretValues, template::Variable, variables::Variables,
+        },
+        render::keys::{ClassKeys, KeyCatalog, Slip, lagging_keys},
     },
     identity::{ObjectIdentity, RBAC_GROUP},
     names::{GUARDED_PREFIX, HOME_LABEL, POD_SECURITY_LABEL},

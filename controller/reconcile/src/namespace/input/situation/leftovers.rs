@@ -7,8 +7,8 @@ use std::{
 
 use nsclass_shared::{
     api::{FieldId, Host, OnDelete},
-    class::{CompiledClass, CompiledItem, copy::Source, rank::Rank, variables::Variables},
-    identity::ObjectIdentity,
+    class::parse::{CompiledClass, CompiledItem, copy::Source, variables::Variables},
+    identity::{ObjectIdentity, rank::Rank},
 };
 
 use super::managed::Managed;

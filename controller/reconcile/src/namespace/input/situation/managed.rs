@@ -2,7 +2,7 @@
 
 use nsclass_shared::{
     api::InventoryEntry,
-    class::{CompiledClass, variables::Variables},
+    class::parse::{CompiledClass, variables::Variables},
     config::Settings,
     scope::WatchedNamespace,
 };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use kube::core::DynamicObject;
 use nsclass_shared::{
     api::{ClassStatus, Revision},
-    class::CompiledClass,
+    class::parse::CompiledClass,
     config::Settings,
 };
 

@@ -5,7 +5,11 @@ use std::{collections::BTreeSet, sync::Arc};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use nsclass_shared::{
-    class::{CompiledClass, exception, exception::Exceptions, inputs::BadValue, rank::Rank},
+    class::{
+        parse::{CompiledClass, inputs::BadValue},
+        render::exception::{self, Exceptions},
+    },
+    identity::rank::Rank,
     text::first_few,
 };
 

@@ -18,7 +18,8 @@ mod role_binding;
 
 use nsclass_shared::{
     api::{Adoption, Drift, Immutable},
-    class::{rank::Rank, render::Fallback},
+    class::render::Fallback,
+    identity::rank::Rank,
     names::{LEFT_BEHIND_ANNOTATION, OBJECT_NAMESPACE_LABEL},
     reason::Reason,
 };
