@@ -3,14 +3,14 @@
 //! `table.rs` says what each of them does with a finding. To add a check of an item, add a function to `item_rules.rs`.
 
 pub mod counts;
-pub(super) mod item_rules;
+mod item_rules;
 mod novelty;
 pub(super) mod placement;
 pub mod policy;
 pub(super) mod roles;
 pub mod schema;
 pub mod selection;
-pub(super) mod shared_name;
+mod shared_name;
 mod table;
 pub(super) mod trust;
 pub mod validate;
@@ -19,12 +19,13 @@ pub mod value_rules;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    check::{counts, policy::Policy, schema::Schemas, validate, value_rules},
     finding::{Finding, Reason, Severity},
     parse::{CompiledClass, CompiledItem, guarded::GuardedKeys, variables::Variables},
 };
 use crate::kinds::Kinds;
 use novelty::Past;
+use policy::Policy;
+use schema::Schemas;
 pub use table::{Check, Reviewer};
 use table::{Treatment, treatment};
 
