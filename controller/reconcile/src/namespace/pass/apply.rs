@@ -190,10 +190,11 @@ fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal
     if let Some(record) = pass.records.object_mut(object) {
         let has_uid = record.state.uid().is_some();
         // In two cases the UID is recorded despite the failure. First, the object was written, but admission changed
-        // it. Each retry checks that object again. Second, the object has our labels and annotations but no recorded
-        // UID, as after a restore from a backup. The UID proves that the object exists, so that the object counts when
-        // a pass decides whether a removal is large enough to be rate-limited.
-        let is_ours = reason == Reason::AdmissionChanged || (findings.was_ours && !has_uid);
+        // it. Each retry checks that object again. Second, the object has our labels and annotations but not the
+        // recorded UID, as after a restore from a backup. Only the object with that UID is removed when its item goes, and
+        // counts when a pass decides whether a removal is large enough to be rate-limited.
+        let has_new_uid = findings.updated_uid.is_some() && findings.updated_uid.as_deref() != record.state.uid();
+        let is_ours = reason == Reason::AdmissionChanged || (findings.was_ours && (!has_uid || has_new_uid));
         // After `ApplyFailed`, the apply can have succeeded nevertheless.
         let may_have_changed =
             findings.was_reduced || (reason == Reason::ApplyFailed && has_uid && findings.was_write_sent);

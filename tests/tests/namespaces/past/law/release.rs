@@ -21,7 +21,11 @@ impl Fleet<'_> {
         for (tenant, index, _) in self.all_objects().filter(|(_, index, _)| *index < KINDS_WITH_KEYS) {
             let name = self.world.name(&tenant.short);
             let object = released.object(&name, index);
-            ensure!(object["metadata"]["labels"][MANAGED_LABEL].is_null(), "it is still managed: {object}");
+            ensure!(
+                object["metadata"]["labels"][MANAGED_LABEL].is_null(),
+                "it is still managed: {object}\n{}",
+                released.status(&name)
+            );
 
             for key in keys_of_operator_alone(before.object(&name, index)) {
                 ensure!(object["data"][key].is_null(), "{key} stays in {object}");
