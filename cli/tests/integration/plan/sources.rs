@@ -146,7 +146,8 @@ fn c133_an_adoption_is_compared_also_if_its_item_came_with_an_earlier_edit() {
 fn c133_the_plain_manifest_of_an_adopted_object_counts_as_soon_as_nothing_repairs_it() {
     for Harm { good, bad, code, words } in harms() {
         let [old, new] = [&good, &bad].map(|manifest| side(Source::Adopted, &good, manifest));
-        expect(&old, &new, CHECKS, 0, PASSED);
+        expect(&old, &new, CHECKS, 3, "the operator undoes its apply");
+        expect(&old, &new, LOSSES, 0, PASSED);
         for (from, to) in [("adoption: Adopt", "adoption: Adopt, drift: Report"), ("labels:", SUSPENDED)] {
             expect(&old, &new.replace(from, to), CHECKS, code, words);
         }
@@ -274,4 +275,52 @@ fn c133_a_subject_keeps_its_role_under_its_full_name_and_through_a_wider_binding
         3,
         "ServiceAccount devs loses ClusterRole edit",
     );
+}
+
+const BLOCKED: &str = "--fail-on blocked";
+
+fn settings(data: &str) -> String {
+    format!("{{ apiVersion: v1, kind: ConfigMap, metadata: {{ name: settings }}, data: {{ {data} }} }}")
+}
+
+#[test]
+fn c134_a_manifest_is_blocked_only_if_the_change_makes_it_differ_in_a_field_of_the_class() {
+    let with_manifest = |data: &str| team(&settings("mode: safe")) + &plain(&settings(data));
+    let equal = with_manifest("mode: safe");
+    let differing = with_manifest("mode: fast");
+
+    expect(&equal, &differing, BLOCKED, 3, "differs from NamespaceClass team in data.mode");
+    expect(&equal, &equal.replacen("safe", "fast", 1), BLOCKED, 3, "in data.mode");
+    expect(&equal, &with_manifest("mode: safe, own: key"), BLOCKED, 0, PASSED);
+    expect(&differing, &with_manifest("mode: fast, own: key"), BLOCKED, 0, "Note: shop: the manifest of ConfigMap");
+}
+
+#[test]
+fn c77_the_plan_shows_how_a_manifest_changes_an_excepted_object() {
+    let excepted = |pods| {
+        team(&quota(1)).replace("labels:", "annotations: { nsclass.io/except: ResourceQuota/q }, labels:")
+            + &plain(&quota(pods))
+    };
+
+    expect(&team(&quota(1)), &excepted(16), BLOCKED, 0, "-    pods: 1\n    +    pods: 16");
+    expect(&excepted(16), &excepted(48), BLOCKED, 0, "-    pods: 16\n    +    pods: 48");
+}
+
+#[test]
+fn c124_an_unknown_key_and_an_exception_that_matches_nothing_are_notes_in_the_plan() {
+    let old = team(&quota(1));
+    let annotated = |annotation: &str| old.replace("labels:", &format!("annotations: {{ {annotation} }}, labels:"));
+
+    expect(&old, &annotated("nsclass.io/except-untill: a"), BLOCKED, 0, "did you mean nsclass.io/except-until?");
+    expect(&old, &annotated("nsclass.io/except: Secret/other"), BLOCKED, 0, "matches no item of class team");
+}
+
+#[test]
+fn c124_a_wrong_value_of_an_item_counts_once_however_many_namespaces_have_it() {
+    let wrong = policy("ingress: [{ ports: [{ port: 53, protocol: udp }] }]");
+
+    let (code, said) = super::output(&team_with(""), &team_with(&wrong), BLOCKED);
+
+    assert_eq!(code, Some(3));
+    assert!(said.contains("udp") && !said.contains("more)"), "{said}");
 }

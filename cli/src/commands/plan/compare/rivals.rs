@@ -10,7 +10,12 @@ use kube::ResourceExt;
 use nsclass_manifests::live::{means_the_same, nanos};
 use nsclass_reconcile::live::role_binding::is_role_binding;
 use nsclass_shared::{
-    api::Drift, identity::ObjectIdentity, names::EXACT_ANNOTATION, scope::WatchedNamespace, text::first_few,
+    api::{Adoption, Drift, NamespaceClassBinding},
+    class::parse::CompiledItem,
+    identity::ObjectIdentity,
+    names::EXACT_ANNOTATION,
+    scope::WatchedNamespace,
+    text::first_few,
 };
 use serde_json::Value;
 
@@ -81,8 +86,9 @@ fn differences_in(
 
     for (object, of_class) in classes.rendered(&version, namespace, binding) {
         let Some(manifest) = manifests.get(&object) else { continue };
-        let item = classes.item(&version, namespace, &object);
-        if exceptions.covers_object(&object) || item.is_none_or(|item| item.settings().drift != Drift::Repair) {
+        let Some(settings) = classes.item(&version, namespace, &object).map(CompiledItem::settings) else { continue };
+        let is_managed = settings.adoption != Adoption::Refuse || !belongs_to_others(&object, binding, cluster);
+        if !is_managed || settings.drift != Drift::Repair || exceptions.covers_object(&object) {
             continue;
         }
 
@@ -92,6 +98,15 @@ fn differences_in(
         }
     }
     found
+}
+
+/// Whether an object exists, and the class has not created it.
+fn belongs_to_others(object: &ObjectIdentity, binding: Option<&NamespaceClassBinding>, cluster: &Cluster) -> bool {
+    let mut inventory = binding.into_iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory);
+    match inventory.find(|entry| entry.identity() == *object) {
+        Some(entry) => entry.uid.is_empty(),
+        None => cluster.manifests.contains_key(object) || cluster.objects.contains_key(object),
+    }
 }
 
 fn differences(object: &ObjectIdentity, manifest: &Arc<Value>, of_class: &Arc<Value>) -> Differences {
