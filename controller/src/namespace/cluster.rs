@@ -71,12 +71,12 @@ impl Cluster for RealCluster<'_> {
         outcome
     }
 
-    fn offer_label(&mut self, label: PendingLabel) {
-        self.label.offer(label);
+    async fn offer_label(&mut self, label: PendingLabel) {
+        self.label.offer(label).await;
     }
 
-    fn withdraw_label(&mut self) -> bool {
-        self.label.withdraw()
+    async fn withdraw_label(&mut self) -> bool {
+        self.label.withdraw().await
     }
 
     async fn lacks_cluster_role(&mut self, role: &str) -> bool {

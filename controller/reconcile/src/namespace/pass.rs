@@ -47,13 +47,14 @@ use turn::Turn;
 pub async fn reconcile(cluster: &mut impl Cluster, cached: &Situation) -> Progress {
     let mut progress = Progress::new(cached);
     if let Some(live) = run(cluster, cached, &mut progress, false).await {
-        cluster.withdraw_label();
+        cluster.withdraw_label().await;
         // The first pass may have replaced a lost binding. The second one cannot see that.
         let was_lost = progress.report.lost;
         progress = Progress::new(&live);
         progress.report.lost = was_lost;
         run(cluster, &live, &mut progress, true).await;
     }
+    cluster.withdraw_label().await;
     progress
 }
 
@@ -96,7 +97,7 @@ async fn apply_class(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Re
     turn::store_as_begun(pass).await?;
     host_fields::prepare(pass, hosts);
     host_fields::write_host(pass, hosts, Host::Namespace).await?;
-    namespace::offer_label(pass);
+    namespace::offer_label(pass).await;
     host_fields::write_host(pass, hosts, Host::ServiceAccount).await?;
     let allows_access = guardrails::allow_access(pass).await?;
 

@@ -30,11 +30,13 @@ pub trait Cluster {
     fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> impl Future<Output = Confirmation>;
 
     /// Offers to set the label `nsclass.io/protected` beside the pass, in case the other objects take long.
-    fn offer_label(&mut self, _label: PendingLabel) {}
+    fn offer_label(&mut self, _label: PendingLabel) -> impl Future<Output = ()> {
+        async {}
+    }
 
     /// Ends that offer. Returns whether the label was set.
-    fn withdraw_label(&mut self) -> bool {
-        false
+    fn withdraw_label(&mut self) -> impl Future<Output = bool> {
+        async { false }
     }
 
     /// Whether a `ClusterRole` is known not to exist. The answer can come from a cache.

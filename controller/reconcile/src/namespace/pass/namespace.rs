@@ -75,18 +75,18 @@ fn label_was_set_by_others(namespace: &str, found: &ReadResults) -> bool {
 }
 
 /// Lets the cluster set the label while the pass applies the other objects, if the guardrails are applied.
-pub(super) fn offer_label(pass: &mut Pass<'_, impl Cluster>) {
+pub(super) async fn offer_label(pass: &mut Pass<'_, impl Cluster>) {
     let Intent::Converge(goal) = pass.intent() else { return };
     if pass.situation.gets_label && !pass.has_label && !pass.guardrails.are_lacking {
         let label = PendingLabel { namespace_uid: goal.namespace.uid.clone(), quotas: guardrails::quotas(pass) };
-        pass.cluster.offer_label(label);
+        pass.cluster.offer_label(label).await;
     }
 }
 
 /// Sets or removes the label. A namespace gets the label when all its guardrails work, and keeps it until it leaves its
 /// class.
 pub(super) async fn update_label(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
-    let was_set_meanwhile = pass.cluster.withdraw_label();
+    let was_set_meanwhile = pass.cluster.withdraw_label().await;
     pass.has_label |= was_set_meanwhile;
 
     let is_earned = match pass.intent() {
