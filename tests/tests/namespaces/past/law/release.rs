@@ -6,7 +6,7 @@ use nsclass_shared::names::{FIELD_MANAGER, MANAGED_LABEL};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use super::{Fleet, Snapshot};
+use super::{Drift, Fleet, Past, Snapshot};
 
 /// These kinds come first in `kinds.yaml`.
 const KINDS_WITH_KEYS: usize = 2;
@@ -20,6 +20,10 @@ impl Fleet<'_> {
         let mut stripped = 0;
         for (tenant, index, _) in self.all_objects().filter(|(_, index, _)| *index < KINDS_WITH_KEYS) {
             let name = self.world.name(&tenant.short);
+            // Without repair, a restored object that no edit has reached counts as the team's replacement (C34, C40).
+            if tenant.past == Past::Restored && self.classes[tenant.class].drift != Drift::Repair {
+                continue;
+            }
             let object = released.object(&name, index);
             ensure!(
                 object["metadata"]["labels"][MANAGED_LABEL].is_null(),
