@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{CompiledClass, list, template::Variable, variables::Variables};
+use super::{CompiledClass, CompiledItem, list, template::Variable, variables::Variables};
 use crate::text::excerpt;
 
 /// Stands for a value that is not shown.
@@ -43,20 +43,28 @@ impl std::fmt::Debug for SecretValues {
 }
 
 impl SecretValues {
-    /// Those for the Secrets of these classes.
+    /// Those for the Secrets of these classes, with the elements of those that are lists, and with what the functions of
+    /// the classes make of them.
     pub fn of<'c>(classes: impl IntoIterator<Item = &'c CompiledClass<'c>>, variables: &Variables<'_>) -> Self {
-        let keys = classes.into_iter().flat_map(CompiledClass::keys_of_secrets);
-        Self(keys.filter_map(|key| variables.get(key)).map(str::to_owned).collect())
+        let mut texts = BTreeSet::new();
+        for class in classes {
+            let values = class.keys_of_secrets().into_iter().filter_map(|key| variables.get(key));
+            let with_elements = |value: &str| list::split(value.trim()).into_iter().flatten().chain([value.to_owned()]);
+            let plain: Vec<String> = values.flat_map(with_elements).collect();
+            let leaves = class.items().iter().flat_map(CompiledItem::leaves).filter(|_| !plain.is_empty());
+            texts.extend(leaves.flat_map(|leaf| leaf.template.transformations(&plain)));
+            texts.extend(plain);
+        }
+        texts.remove("");
+        Self(texts)
     }
 
-    /// The message without these values, and without the elements of those that are lists. Only quotes are replaced, so
-    /// that the names of objects stay readable.
+    /// The message without these values. Only quotes are replaced, so that the names of objects stay readable.
     pub fn hide(&self, message: &str) -> String {
-        if self.0.is_empty() {
+        let texts = &self.0;
+        if texts.is_empty() {
             return message.to_owned();
         }
-        let elements = self.0.iter().flat_map(|value| list::split(value.trim()).unwrap_or_default());
-        let texts: BTreeSet<String> = self.0.iter().cloned().chain(elements).filter(|text| !text.is_empty()).collect();
         let whole_quotes: BTreeSet<String> = texts.iter().map(|text| excerpt(text)).collect();
         let beginnings: Vec<String> = texts.iter().filter_map(|text| beginning(text)).collect();
 
@@ -106,7 +114,7 @@ mod tests {
             "inputs": { "pin": {}, "codes": { "type": "list" }, "team": {} },
             "resources": [
                 { "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "{{ .Inputs.team }}" }, "stringData": { "a": "{{ .Inputs.pin }}" } },
-                { "apiVersion": "v1", "kind": "Secret", "metadata": each, "stringData": { "a": "{{ .Item }}" } },
+                { "apiVersion": "v1", "kind": "Secret", "metadata": each, "stringData": { "a": "{{ .Item | upper }}", "b": "{{ .Inputs.pin | b64enc }}" } },
             ],
         });
         let class = ReadClass::of_value("std", spec).unwrap().compiled;
@@ -121,6 +129,7 @@ mod tests {
             (r#"pin cannot be "47"; write 47"#, "pin cannot be ***; write 47"),
             (r#""code-Sesame 1" is not a name, and "b" neither"#, "*** is not a name, and *** neither"),
             (r#"codes is "[\"Sesame 1\", \"b\"]", but"#, "codes is ***, but"),
+            (r#""code-SESAME 1" and "NDc=" are wrong"#, "*** and *** are wrong"),
             (r#"team cannot be "payments""#, r#"team cannot be "payments""#),
         ] {
             assert_eq!(hidden(message), expected);

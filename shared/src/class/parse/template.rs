@@ -159,6 +159,17 @@ impl Template {
         self.expressions().filter(|expression| !expression.functions.is_empty()).flat_map(Expression::variables)
     }
 
+    /// What the functions of each expression make of each text.
+    pub(super) fn transformations(&self, texts: &[String]) -> impl Iterator<Item = String> {
+        self.expressions().filter(|expression| !expression.functions.is_empty()).flat_map(
+            |Expression { functions, .. }| {
+                texts
+                    .iter()
+                    .filter_map(|text| functions.iter().try_fold(text.clone(), |text, function| function.apply(&text)))
+            },
+        )
+    }
+
     /// The form of the result: `x` replaces each expression. `None` if the result is not text.
     pub(in crate::class) fn example(&self) -> Option<String> {
         (!self.is_typed()).then(|| self.segments.iter().map(|segment| segment.constant().unwrap_or("x")).collect())
