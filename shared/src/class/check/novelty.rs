@@ -27,6 +27,8 @@ pub(super) struct Past<'a> {
 #[derive(Clone, Copy)]
 struct ItemPast {
     is_unchanged: bool,
+    /// Its class can change how an unchanged item is managed.
+    has_new_settings: bool,
     is_stored: Option<bool>,
 }
 
@@ -47,7 +49,10 @@ impl<'a> Past<'a> {
         }
         let Some(item) = self.new.item_of(finding) else { return !self.had_in_class(check, finding) };
 
-        let ItemPast { is_unchanged, is_stored } = self.of_item(item);
+        let ItemPast { is_unchanged, has_new_settings, is_stored } = self.of_item(item);
+        if check == Check::Item && has_new_settings && !finding.is_error() {
+            return true;
+        }
         // The rest of the class can make an unchanged item invalid.
         let was_there = is_unchanged && (check != Check::Accepted || self.had_error(item, finding.reason));
         // It takes two items to make a duplicate, and the other one can be new.
@@ -62,9 +67,13 @@ impl<'a> Past<'a> {
     }
 
     fn of_item(&self, item: &CompiledItem<'_>) -> ItemPast {
-        *self.items.borrow_mut().entry(item.item_ref().clone()).or_insert_with(|| ItemPast {
-            is_unchanged: self.old.is_some_and(|old| old.items().iter().any(|other| other.is_same_as(item))),
-            is_stored: (self.known.is_stored)(item),
+        *self.items.borrow_mut().entry(item.item_ref().clone()).or_insert_with(|| {
+            let same = self.old.and_then(|old| old.items().iter().find(|other| other.is_same_as(item)));
+            ItemPast {
+                is_unchanged: same.is_some(),
+                has_new_settings: same.is_some_and(|same| same.settings() != item.settings()),
+                is_stored: (self.known.is_stored)(item),
+            }
         })
     }
 

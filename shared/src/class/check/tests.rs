@@ -118,3 +118,14 @@ fn a06_a_mistake_in_an_unchanged_item_is_not_new_and_blocks_nothing() {
         assert!(matches!(&found[..], [only] if !only.is_new && !only.finding.is_error()), "{found:?}");
     }
 }
+
+#[test]
+fn a06_a_warning_is_new_if_only_the_settings_of_the_class_bring_it_in() {
+    let [_, _, _, job, _] = wrong_items();
+    let [old, new] = ["Ignore", "Repair"].map(|drift| class(json!({ "drift": drift, "resources": [job] })));
+    let (policy, guarded) = (Policy::default(), GuardedKeys::default());
+
+    let found = review(Reviewer::Plan, Some(&old), &new, &Known::new(&policy, &guarded, &namespaced));
+
+    assert!(matches!(&found[..], [only] if only.is_new && only.finding.is_error()), "{found:?}");
+}
