@@ -142,7 +142,6 @@ fn findings(entries: &[Entry], value: FailOn) -> Vec<&Entry> {
     let rank = |entry: &Entry| match entry.kind {
         // The check of the network has sorted these.
         Kind::Found(Found::CutInFiles | Found::LostTraffic | Found::Opening) => Some(Found::Cut),
-        Kind::Found(Found::DeletedNamespace) => Some(Found::Other),
         Kind::Found(found) => Some(found),
         _ => None,
     };

@@ -296,6 +296,14 @@ fn c134_a_manifest_is_blocked_only_if_the_change_makes_it_differ_in_a_field_of_t
 }
 
 #[test]
+fn c134_a_manifest_of_a_quota_is_compared_amount_by_amount() {
+    let with_amounts = |more: &str| team(&quota(1)) + &plain(&quota(2).replace("pods:", &format!("{more} pods:")));
+
+    expect(&with_amounts(""), &with_amounts("cpu: 4,"), BLOCKED, 3, "in spec.hard.cpu, spec.hard.pods");
+    expect(&with_amounts("cpu: 4,"), &with_amounts(""), BLOCKED, 0, "Note: shop: the manifest of ResourceQuota");
+}
+
+#[test]
 fn c77_the_plan_shows_how_a_manifest_changes_an_excepted_object() {
     let excepted = |pods| {
         team(&quota(1)).replace("labels:", "annotations: { nsclass.io/except: ResourceQuota/q }, labels:")

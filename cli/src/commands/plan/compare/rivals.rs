@@ -11,13 +11,13 @@ use nsclass_manifests::live::{means_the_same, nanos};
 use nsclass_reconcile::live::role_binding::is_role_binding;
 use nsclass_shared::{
     api::{Adoption, Drift, NamespaceClassBinding},
-    class::parse::CompiledItem,
+    class::{parse::CompiledItem, render::exception},
     identity::ObjectIdentity,
     names::EXACT_ANNOTATION,
     scope::WatchedNamespace,
     text::first_few,
 };
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::{
     alike::places,
@@ -87,7 +87,7 @@ fn differences_in(
     for (object, of_class) in classes.rendered(&version, namespace, binding) {
         let Some(manifest) = manifests.get(&object) else { continue };
         let Some(settings) = classes.item(&version, namespace, &object).map(CompiledItem::settings) else { continue };
-        let is_managed = settings.adoption != Adoption::Refuse || !belongs_to_others(&object, binding, cluster);
+        let is_managed = settings.adoption == Adoption::Adopt || !belongs_to_others(&object, binding, cluster);
         if !is_managed || settings.drift != Drift::Repair || exceptions.covers_object(&object) {
             continue;
         }
@@ -100,9 +100,15 @@ fn differences_in(
     found
 }
 
-/// Whether an object exists, and the class has not created it.
+/// Whether an object exists, and the class has neither created it nor left it to an exception, after which it takes the
+/// object back.
 fn belongs_to_others(object: &ObjectIdentity, binding: Option<&NamespaceClassBinding>, cluster: &Cluster) -> bool {
-    let mut inventory = binding.into_iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory);
+    let status = binding.and_then(|binding| binding.status.as_ref());
+    let mut exceptions = status.into_iter().flat_map(|status| &status.exceptions);
+    if exceptions.any(|entry| exception::names(&entry.object, &object.group_kind(), &object.name)) {
+        return false;
+    }
+    let mut inventory = status.into_iter().flat_map(|status| &status.inventory);
     match inventory.find(|entry| entry.identity() == *object) {
         Some(entry) => entry.uid.is_empty(),
         None => cluster.manifests.contains_key(object) || cluster.objects.contains_key(object),
@@ -121,7 +127,8 @@ fn differences(object: &ObjectIdentity, manifest: &Arc<Value>, of_class: &Arc<Va
 
     if Topic::of(object).is_some() {
         if !is_same_guardrail(object, manifest, of_class) {
-            found.insert("its content".to_owned(), Value::clone(&reduced(object, manifest)));
+            let [written, wanted] = [manifest, of_class].map(|side| reduced(object, side));
+            compare_whole("", &written, &wanted, &mut found);
         }
         return found;
     }
@@ -148,6 +155,19 @@ fn is_same_guardrail(object: &ObjectIdentity, manifest: &Arc<Value>, of_class: &
     }
     is_same(object, Some(manifest), Some(of_class))
         || means_the_same(Some(&reduced(object, manifest)), Some(&reduced(object, of_class)))
+}
+
+/// Adds each field that differs, also if only one side has it. A list is one field.
+fn compare_whole(path: &str, written: &Value, wanted: &Value, found: &mut Differences) {
+    let keys: BTreeSet<&String> =
+        [written, wanted].into_iter().filter_map(Value::as_object).flat_map(Map::keys).collect();
+    for key in &keys {
+        compare_whole(format!("{path}.{key}").trim_start_matches('.'), &written[key], &wanted[key], found);
+    }
+    let is_same_amount = nanos(written).is_some() && nanos(written) == nanos(wanted);
+    if keys.is_empty() && !is_same_amount && written != wanted {
+        found.insert(path.to_owned(), written.clone());
+    }
 }
 
 /// Adds the fields that both sides set, with different values.
