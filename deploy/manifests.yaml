@@ -251,6 +251,33 @@ data:
       clientConfig:
         service:
           name: nsclass-webhook
+          path: /admit/namespaceteams
+          port: 443
+      failurePolicy: Ignore
+      matchConditions:
+      - expression: request.operation != 'UPDATE' || object.metadata.generation != oldObject.metadata.generation
+        name: spec-changed
+      matchPolicy: Equivalent
+      name: namespaceteams.nsclass.io
+      rules:
+      - apiGroups:
+        - nsclass.io
+        apiVersions:
+        - v1alpha1
+        operations:
+        - CREATE
+        - UPDATE
+        - DELETE
+        resources:
+        - namespaceteams
+        scope: Cluster
+      sideEffects: None
+      timeoutSeconds: 3
+    - admissionReviewVersions:
+      - v1
+      clientConfig:
+        service:
+          name: nsclass-webhook
           path: /admit/gitproviders
           port: 443
       failurePolicy: Fail
@@ -2546,6 +2573,61 @@ metadata:
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/version: 0.15.0
     helm.sh/chart: nsclass-0.15.0
+  name: namespaceteams.nsclass.io
+spec:
+  group: nsclass.io
+  names:
+    kind: NamespaceTeam
+    plural: namespaceteams
+    shortNames:
+    - nst
+    singular: namespaceteam
+  scope: Cluster
+  versions:
+  - name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: A named set of inputs. They count in each namespace with the
+          label nsclass.io/team=<name of this team>, unless that has a key of its
+          own. A team owns and creates nothing.
+        properties:
+          spec:
+            description: The values of the team.
+            properties:
+              inputs:
+                additionalProperties:
+                  nullable: true
+                  x-kubernetes-preserve-unknown-fields: true
+                default: {}
+                description: The values by the name of their input, without `var.nsclass.io/`.
+                  Each is a string, an integer, a boolean or a list, and has no variables.
+                  A class ignores the inputs that it does not declare.
+                maxProperties: 500
+                type: object
+            type: object
+        required:
+        - spec
+        type: object
+        x-kubernetes-validations:
+        - message: 'metadata.name: must have at most 63 characters, because namespaces
+            name their team in a label; choose a shorter name'
+          rule: self.metadata.name.size() <= 63
+    served: true
+    storage: true
+---
+# Source: nsclass/templates/cluster/crds.yaml
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
+    helm.sh/resource-policy: keep
+  labels:
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/version: 0.15.0
+    helm.sh/chart: nsclass-0.15.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2825,6 +2907,7 @@ rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclasses], verbs: [list, watch, patch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclasses/status], verbs: [patch] }
+- { apiGroups: [nsclass.io], resources: [namespaceteams], verbs: [get, list, watch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclassbindings], verbs: [get, list, watch, create, update, delete, manage] }
 - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list, watch] }
 - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list, watch] }
@@ -3346,7 +3429,13 @@ spec:
       resources:
       - namespaceclassbindings
       - namespaceclassbindings/*
+      - namespaceteams
   validations:
+  - expression: request.resource.resource != 'namespaceteams'
+    messageExpression: '''user "'' + request.userInfo.username + ''" needs the verb
+      manage on all NamespaceClassBindings to write a NamespaceTeam; ask a cluster
+      admin'''
+    reason: Forbidden
   - expression: authorizer.group('nsclass.io').resource('namespaceclassbindings').name(variables.binding).check('manage').allowed()
     messageExpression: '''NamespaceClassBinding "'' + variables.binding + ''" is written
       only by the operator; to change what the namespace gets, set its label nsclass.io/name.
@@ -3655,6 +3744,11 @@ spec:
       || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     message: 'metadata.annotations: a home or a claimed namespace has at most 64 KiB
       of annotations; remove some'
+    reason: Forbidden
+  - expression: '!(''nsclass.io/team'' in variables.changedLabels) || authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').check(''manage'').allowed()'
+    messageExpression: '''metadata.labels[nsclass.io/team]: user "'' + request.userInfo.username
+      + ''" needs the verb manage on all NamespaceClassBindings to change the team
+      of a namespace; ask a cluster admin'''
     reason: Forbidden
   - expression: size(variables.ofClaims) == 0 || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     messageExpression: 'variables.ofClaims[0] + '': user "'' + request.userInfo.username

@@ -49,6 +49,27 @@ webhooks:
       !authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()) ||
       (object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences &&
       !authorizer.group('*').resource('*').check('delete').allowed())
+# An outage must not block an offboarding, so the chart keeps its failurePolicy (admission.md A32).
+- name: namespaceteams.nsclass.io
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  sideEffects: None
+  timeoutSeconds: 3
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      name: nsclass-webhook
+      port: 443
+      path: /admit/namespaceteams
+  rules:
+  - apiGroups: [nsclass.io]
+    apiVersions: [v1alpha1]
+    resources: [namespaceteams]
+    operations: [CREATE, UPDATE, DELETE]
+    scope: Cluster
+  matchConditions:
+  - name: spec-changed
+    expression: request.operation != 'UPDATE' || object.metadata.generation != oldObject.metadata.generation
 # Kinds for writing live objects back to Git. Deletions are not validated, so that namespaces can be deleted while the
 # webhook is down.
 - name: gitproviders.nsclass.io

@@ -8,10 +8,12 @@ pub(crate) mod objects;
 mod summary;
 mod verdicts;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Result;
-use kube::api::DynamicObject;
+use anyhow::{Context, Result};
+use kube::{ResourceExt, api::DynamicObject};
+use nsclass_runtime::read_teams;
+use nsclass_shared::class::parse::team::{Absence, team_of};
 
 use crate::preview::{
     classes::{Classes, Environment},
@@ -35,6 +37,15 @@ pub(crate) async fn read(
 ) -> Result<(Seen, BTreeMap<String, DynamicObject>, Environment)> {
     reader.lacking_rights = Some(Vec::new());
     let (seen, classes) = look(reader, name).await?;
-    let environment = reader.environment(operator, classes.values()).await?;
+    let mut environment = reader.environment(operator, classes.values()).await?;
+
+    let members = seen.home.iter().flat_map(|home| home.namespace.iter().chain(home.members.values()));
+    let names: BTreeSet<&str> =
+        members.chain(&seen.namespace).filter_map(|namespace| team_of(namespace.labels())).collect();
+    let teams = read_teams(&reader.client, names).await.context("cannot read the team")?;
+    if teams.absence == Absence::Unreadable {
+        reader.lacking_rights.get_or_insert_default().push("get namespaceteams".to_owned());
+    }
+    environment.teams = teams.into();
     Ok((seen, classes, environment))
 }

@@ -5,6 +5,7 @@ mod documents;
 mod namespace;
 mod outline;
 pub(crate) mod schema;
+mod teams;
 mod url;
 
 use std::{
@@ -22,6 +23,7 @@ use crate::output::{print_warning, progress};
 pub(crate) use definitions::{defined_schemas, definitions};
 pub(crate) use documents::{Document, drop_empty_fields, parse};
 pub(crate) use namespace::{copied_gate_label, namespace_mistakes};
+pub(crate) use teams::teams;
 
 /// The largest file, in MiB.
 const MAX_MEBIBYTES: u64 = 128;

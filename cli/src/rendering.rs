@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use clap::Args as ClapArgs;
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope as Place};
-use nsclass_shared::{identity::Gvk, kinds::Scope};
+use nsclass_shared::{identity::Gvk, kinds::Scope, names::GUARDED_PREFIX};
 
 pub(crate) use input::Input;
 pub(crate) use run::render_all;
@@ -37,6 +37,12 @@ pub(crate) enum Mode<'a> {
 impl Mode<'_> {
     fn is_strict(self) -> bool {
         !matches!(self, Self::Render)
+    }
+
+    /// Whether `--other-keys` names this key.
+    fn is_other_key(self, key: &str) -> bool {
+        let Self::Validate { other_keys } = self else { return false };
+        other_keys.iter().any(|other| other == key || key.strip_prefix(GUARDED_PREFIX) == Some(other))
     }
 
     fn is_validate(self) -> bool {

@@ -27,7 +27,7 @@ use tracing::Instrument;
 
 use crate::{
     metrics::homes::{Series, series},
-    namespace::observe::now,
+    namespace::{observe::now, team},
     state::{context::Context, homes::Memory, worker},
 };
 
@@ -96,7 +96,9 @@ async fn handle(context: &Context, name: String) {
 /// Decides and writes until a decision has no more writes. Then writes the statuses, and returns that decision.
 async fn reconcile(context: &Context, mut home: Home, memory: &mut Memory) -> Result<Decision> {
     let settings = context.settings();
-    let rules = Rules { catalog: &context.classes, settings: &settings, now: now() };
+    let labels: Vec<_> = home.namespace.iter().chain(home.members.values()).map(ResourceExt::labels).collect();
+    let teams = team::read(context, labels).await?;
+    let rules = Rules { catalog: &context.classes, teams: &teams, settings: &settings, now: now() };
 
     let earlier_revisions = home.earlier_revisions(rules);
     let revisions = context.classes.with_history(&settings, |history| {

@@ -19,6 +19,7 @@ pub(crate) mod recover;
 pub(crate) mod roles;
 pub(crate) mod scope;
 pub(crate) mod selection;
+pub(crate) mod team;
 mod unwritten;
 mod volume_claims;
 mod workers;

@@ -16,4 +16,5 @@ pub(crate) mod revisions;
 pub(crate) mod right_contents;
 pub(crate) mod selecting_classes;
 pub(crate) mod sources;
+pub(crate) mod teams;
 pub(crate) mod worker;

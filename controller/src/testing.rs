@@ -202,6 +202,7 @@ pub(crate) fn context(server: &FakeServer, class: &Value, namespaces: &[String])
         standing: Arc::default(),
         scope,
         classes: Classes::new(client.clone(), class_writer.as_reader()),
+        teams: crate::state::teams::TeamMembers::default(),
         bindings: Bindings::default(),
         kinds: ServedKinds::new(client),
         right_contents: crate::state::right_contents::RightContents::default(),

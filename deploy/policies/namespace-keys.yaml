@@ -6,6 +6,8 @@
 # The same applies to the labels and annotations that the class of the namespace sets (`spec.namespaceMetadata`), such as
 # pod-security.kubernetes.io/enforce. The operator lists them in the annotation nsclass.io/locked-keys.
 #
+# The label nsclass.io/team needs the verb on all bindings, because it gives a namespace the values of any team.
+#
 # The keys of homes and claimed namespaces need the verb on all bindings, because they affect other namespaces. So do
 # suspending them and changing their scope labels, which would stop expiry and revocation. Others cannot give them more than
 # 64 KiB of annotations, so that there is room for the keys that the operator writes.
@@ -196,6 +198,13 @@ spec:
       authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     reason: Forbidden
     message: "metadata.annotations: a home or a claimed namespace has at most 64 KiB of annotations; remove some"
+  - expression: >-
+      !('nsclass.io/team' in variables.changedLabels) ||
+      authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
+    reason: Forbidden
+    messageExpression: >-
+      'metadata.labels[nsclass.io/team]: user "' + request.userInfo.username + '" needs the verb manage on all NamespaceClassBindings to
+      change the team of a namespace; ask a cluster admin'
   - expression: >-
       size(variables.ofClaims) == 0 || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     reason: Forbidden

@@ -104,6 +104,9 @@ pub const SELECTED_ANNOTATION: &str = "nsclass.io/selected";
 /// new pods without it (class.md C67).
 pub const PROTECTED_LABEL: &str = "nsclass.io/protected";
 
+/// Label on a namespace: the `NamespaceTeam` whose values its inputs have (class.md C153).
+pub const TEAM_LABEL: &str = "nsclass.io/team";
+
 /// Prefix of the labels of a home. The rest is a class, and the value says how many namespaces it can claim
 /// (class.md C110).
 pub const CLAIMS_PREFIX: &str = "claims.nsclass.io/";

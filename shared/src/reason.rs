@@ -26,6 +26,8 @@ vocabulary! {
         ClassInvalid,
         /// The class label or the class was removed; after optOutDelay, the objects are deleted, or with onDelete: Orphan no longer managed.
         OptingOut,
+        /// The team that the namespace names is missing. What depends on its values stays as it is.
+        TeamNotFound,
         /// A variable has no value, or a rendered value is invalid.
         RenderFailed,
         /// Two items are the same object.
@@ -114,6 +116,7 @@ impl Reason {
             Self::ClassNotFound => "create the class, or correct the namespace's label nsclass.io/name",
             Self::ClassInvalid => "correct the class; its condition Accepted says what is wrong",
             Self::OptingOut => "to keep the objects, restore the label nsclass.io/name or the class before that time",
+            Self::TeamNotFound => "create the NamespaceTeam, or correct the namespace's label nsclass.io/team",
             Self::RenderFailed => {
                 "set or correct the labels or annotations, give the variable a default, or correct the item"
             }

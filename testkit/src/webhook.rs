@@ -23,7 +23,7 @@ use crate::{ControlPlane, Identity, Program, eventually, http_get, process::Scra
 
 pub use balancer::Balancer;
 pub use caller::Caller;
-pub use configuration::{Timeout, ask_about_classes, ask_about_namespaces, template_at};
+pub use configuration::{Timeout, ask_about_classes, ask_about_namespaces, ask_about_teams, template_at};
 pub use pair::{Mount, ServingFiles};
 
 /// Webhooks that this process started, to keep their files apart.

@@ -4,4 +4,5 @@ mod guards;
 mod homes;
 mod life;
 mod pipeline;
+mod teams;
 mod together;

@@ -16,4 +16,5 @@ mod plan;
 mod recovery;
 mod removals;
 mod rollout;
+mod teams;
 mod together;

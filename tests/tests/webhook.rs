@@ -9,5 +9,6 @@ mod process;
 mod raw;
 mod selectors;
 mod sizes;
+mod teams;
 mod unauthenticated;
 mod writeback;

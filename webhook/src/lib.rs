@@ -36,6 +36,7 @@ pub mod run;
 pub mod scope;
 mod self_check;
 pub mod server;
+mod teams;
 pub mod tls;
 pub mod validator;
 pub mod validators;

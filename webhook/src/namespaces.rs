@@ -3,6 +3,7 @@
 //! - The class label names a class that does not exist.
 //! - A **slip** is a label or annotation that looks meant for the class but has no effect, such as a misspelled key.
 //! - A **bad value** is a value that the class reads but does not accept.
+//! - A key that was copied from the home is changed, which the operator undoes.
 //! - An exception names no object that the class could give, or its time cannot be read or is over.
 //!
 //! This is not a [`Validator`](crate::validator::Validator), because it must be unable to deny a request.
@@ -15,11 +16,11 @@ use nsclass_shared::{
         parse::variables::Variables,
         render::{
             exception::{UnmatchedException, passed_ends, unreadable_ends},
-            keys::{KeyCatalog, Slip},
+            keys::{KeyCatalog, Slip, inherited_keys},
         },
     },
     config::Settings,
-    names::CLASS_LABEL,
+    names::{CLASS_LABEL, HOME_LABEL},
     scope::Verdict,
 };
 use serde::Deserialize;
@@ -34,12 +35,12 @@ use crate::{
 pub(crate) const PATH: &str = "/admit/namespaces";
 
 /// The most bytes of labels, and of annotations, that are read. Parsed, short keys take fifteen times their size.
-const MAX_KEY_BYTES: usize = 256 * 1024;
+pub(crate) const MAX_KEY_BYTES: usize = 256 * 1024;
 /// The longest warning, in characters. The usual 120 are too few for two keys and a class.
-const LONGEST_WARNING: usize = 256;
+pub(crate) const LONGEST_WARNING: usize = 256;
 /// The most mistakes that are shown. With a last line that counts the rest, their warnings
 /// fit into the 4,096 characters that the API server passes on.
-const MAX_WARNINGS: usize = 15;
+pub(crate) const MAX_WARNINGS: usize = 15;
 
 /// A namespace before and after a request.
 pub(crate) struct NamespaceWrite<'a> {
@@ -102,6 +103,7 @@ enum Mistake {
     Exception(UnmatchedException),
     EndOfException(String),
     UnknownKey(String),
+    ChangedCopy(String),
 }
 
 /// Compares the keys of a namespace with the stored classes, without a request to the API server.
@@ -144,9 +146,25 @@ impl NamespaceWarnings {
             let old_mistakes = find_mistakes(name, old, class, &catalog, &settings);
             introduced.retain(|mistake| !old_mistakes.contains(mistake));
         }
+        introduced.extend(old.iter().flat_map(|old| changed_copies(old, new)));
         introduced.dedup();
         warnings(name, &introduced)
     }
+}
+
+/// The copies from the home that a request changes or removes, in a namespace that keeps its home.
+fn changed_copies(old: &Keys, new: &Keys) -> Vec<Mistake> {
+    let Some(home) = new.labels.get(HOME_LABEL) else { return Vec::new() };
+    let is_changed = |key: &&str| {
+        (old.labels.get(*key), old.annotations.get(*key)) != (new.labels.get(*key), new.annotations.get(*key))
+    };
+    let describe = |key| {
+        Mistake::ChangedCopy(format!(
+            "{key} is a copy from the home {home}, so the operator undoes this. Change it there; a value from a \
+             NamespaceTeam can be overridden here"
+        ))
+    };
+    inherited_keys(&old.annotations).filter(is_changed).map(describe).collect()
 }
 
 /// The mistakes of a namespace that has these keys and this class.
@@ -183,7 +201,9 @@ fn warnings(namespace: &str, mistakes: &[Mistake]) -> Vec<String> {
             Mistake::BadValue(problem) => format!("{problem}; {advice}"),
             Mistake::Slip(slip) => slip.to_string(),
             Mistake::Exception(exception) => exception.to_string(),
-            Mistake::EndOfException(problem) | Mistake::UnknownKey(problem) => problem.clone(),
+            Mistake::EndOfException(problem) | Mistake::UnknownKey(problem) | Mistake::ChangedCopy(problem) => {
+                problem.clone()
+            }
         });
     }
 

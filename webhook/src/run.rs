@@ -32,6 +32,7 @@ use crate::{
     scope::LiveScope,
     self_check::SelfCheck,
     server,
+    teams::{self, Teams},
     tls::Tls,
     validators::Validators,
     writeback,
@@ -166,6 +167,7 @@ fn validators(
     Validators::new(live_scope, metrics.clone())
         .with_warnings(NamespaceWarnings { settings: settings.clone(), classes: stored_classes.clone() })
         .register(classes::PATH, class_validator)
+        .register(teams::PATH, Teams { scope: scope.handle().clone(), classes: stored_classes.clone() })
         .register(writeback::PROVIDERS, writeback::providers(settings.clone()))
         .register(writeback::TARGETS, writeback::targets(settings.clone()))
         .register(writeback::RULES, writeback::Rules::<WatchRuleSpec>::new(authors.clone(), kinds.clone()))

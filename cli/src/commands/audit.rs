@@ -32,8 +32,11 @@ Examples:
   nsclass audit
   nsclass audit billing checkout
 
+  # The namespaces of one team
+  nsclass audit -l nsclass.io/team=heron
+
   # Also the peers, limits and role bindings
-  nsclass audit -l team=shop -o json
+  nsclass audit -l stage=prod -o json
 
   # For a nightly job
   nsclass audit --fail-on no-class,not-ready,ingress,egress,quota,pod-security

@@ -7,6 +7,7 @@ mod leftovers;
 mod policies;
 mod rights;
 mod scope;
+mod teams;
 
 use std::{process::ExitCode, time::Duration};
 
@@ -35,7 +36,7 @@ and those of the controller and the webhook, that a controller leads, that the A
 and the webhook's certificate. With write-back, it checks the writer too.
 
 It warns of managed objects whose namespace no longer exists or has no binding, which a restore can bring back, \
-and of namespaces that have left the scope. It fails if some have left and the scope selects none, if the \
+and of namespaces that have left the scope or name a missing team. It fails if some have left and the scope selects none, if the \
 configuration is invalid, if another instance has another policy, or if a guardrail reads a key that tenants can set.
 
 It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
@@ -103,6 +104,9 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
     }
     report.add(subject.scope_has_namespaces().await)?;
     report.add(subject.guardrails_read_guarded_keys().await)?;
+    if let Some(outcome) = subject.teams_exist().await {
+        report.add(Ok(outcome))?;
+    }
     if let Some(outcome) = subject.instances_agree(&config).await {
         report.add(outcome)?;
     }

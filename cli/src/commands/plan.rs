@@ -79,7 +79,7 @@ Examples:
   # Fail if it would cut DNS or an expected connection
   nsclass plan -f classes/ --fail-on network
 
-The command only reads, with your own permissions: it lists namespaces, bindings, classes and ClusterRoles, during \
+The command only reads, with your own permissions: it lists namespaces, bindings, classes, teams and ClusterRoles, during \
 a rollout also the revisions in the operator's namespace, and says what it could not see.
 
 If a quota gets stricter or a LimitRange changes, it also lists the workloads, and judges the next pod of each. If \
@@ -98,19 +98,19 @@ Exit code 0: the operator changes nothing; 1: it does; 2: the plan failed, or a 
 With --fail-on, 0: nothing that it names was found; 3: something was. The exit code is 2 if one of them \
 could not be checked. The first lines of the plan say which, and why.")]
 pub(crate) struct Plan {
-    /// Files, directories or URLs with new or changed classes and Namespaces, which can contain other objects too; -
+    /// Files, directories or URLs with new or changed classes, teams and Namespaces, which can contain other objects too; -
     /// for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present_any = ["delete", "namespace", "adopt"])]
     files: Vec<PathBuf>,
     #[command(flatten)]
     recursion: crate::input::Recursion,
-    /// Compare with the classes and Namespaces in these files or directories, and read no cluster; implies --prune
+    /// Compare with the classes, teams and Namespaces in these files or directories, and read no cluster; implies --prune
     #[arg(long, value_name = "FILE", requires = "files", conflicts_with_all = ["check", "adopt", "delete", "namespace"])]
     base: Vec<PathBuf>,
     /// With --base, a file with the output of `kubectl api-resources`, for kinds that are not built into Kubernetes
     #[arg(long, value_name = "FILE", requires = "base")]
     api_resources: Option<PathBuf>,
-    /// Plan each class of the cluster that the files lack as deleted
+    /// Plan each class of the cluster that the files lack as deleted, and each team if the files have teams
     #[arg(long, requires = "files")]
     prune: bool,
     /// A class to delete

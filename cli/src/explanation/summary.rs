@@ -13,7 +13,11 @@ use nsclass_reconcile::{
 use nsclass_shared::{
     api::{BindingStatus, Exception, InventoryEntry, Revision, conditions, get_condition},
     class::{
-        parse::{CompiledClass, inputs::InputValue},
+        parse::{
+            CompiledClass,
+            inputs::{InputSource, InputValue},
+            team::team_of,
+        },
         render::skipped::Skipped,
     },
     identity::ObjectIdentity,
@@ -36,7 +40,6 @@ use crate::{
     preview::{
         classes::{Classes, class_of},
         existing::ExistingObjects,
-        keys::variables,
         reader::Reader,
         simulation::Simulation,
     },
@@ -49,6 +52,8 @@ pub(crate) struct Explanation {
     pub(crate) class: Option<String>,
     /// Only the name of the class.
     pub(crate) class_name: Option<String>,
+    /// The team that its label names.
+    pub(crate) team: Option<String>,
     /// The revision of the class that it has, and whether this is an earlier one.
     pub(crate) revision: Option<(Revision, bool)>,
     pub(crate) ready: Option<Condition>,
@@ -109,7 +114,7 @@ impl Explanation {
             "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
             "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": notes,
             "halt": self.halt, "claims": self.claims, "exceptions": self.exceptions, "access": self.access, "quotas": self.quotas,
-            "guardrails": self.guardrails,
+            "guardrails": self.guardrails, "team": self.team,
             "inputs": self.inputs.iter().map(input).collect::<Value>(),
             "objects": self.objects.iter().map(object).collect::<Value>(),
             "failures": self.failures.iter().map(failure).collect::<Value>(),
@@ -162,7 +167,10 @@ impl Seen {
 
         let version = classes.version(class, namespace, self.binding.as_deref());
         let guarded = &classes.rules().settings.guarded;
-        version.class().map(|class| class.skipped_items(&variables(namespace, class), guarded)).unwrap_or_default()
+        version
+            .class()
+            .map(|class| class.skipped_items(&classes.variables(namespace, class), guarded))
+            .unwrap_or_default()
     }
 
     /// What the operator would do now, if the user may read enough to tell.
@@ -173,7 +181,7 @@ impl Seen {
         reader: &Reader,
     ) -> Option<Simulation<'n>> {
         let has_revision = !self.is_earlier || class_of(labelled).is_some_and(|class| classes.has_history(class));
-        if !self.is_complete || !has_revision {
+        if !self.is_complete || !has_revision || classes.teams().unknown(labelled.labels()).is_some() {
             return None;
         }
         let simulation = classes.simulation(labelled, self.binding.as_ref()).run(&ExistingObjects::new());
@@ -216,6 +224,7 @@ impl Seen {
             name: self.name,
             class: namespace.map(choice),
             class_name: requested_class.map(str::to_owned),
+            team: namespace.and_then(|namespace| team_of(namespace.labels())).map(str::to_owned),
             revision: status.and_then(|status| status.revision).map(|revision| (revision, self.is_earlier)),
             ready: status.and_then(|status| get_condition(&status.conditions, conditions::READY)).cloned(),
             halt: self.halt,
@@ -266,6 +275,11 @@ impl Seen {
         if let Some(namespace) = namespace {
             notes.extend(causes::typos(namespace, binding, classes));
         }
+        // Only the operator knows all classes of a team.
+        let status = binding.and_then(|binding| binding.status.as_ref());
+        let mistyped = status.and_then(|status| get_condition(&status.conditions, conditions::MISTYPED_KEYS));
+        let lines = mistyped.into_iter().flat_map(|condition| condition.message.lines());
+        notes.extend(lines.filter(|line| line.contains("NamespaceTeam")).map(str::to_owned));
         notes
     }
 
@@ -344,11 +358,15 @@ impl Seen {
 /// The inputs of a namespace. A list is bad also if one of its elements is left out.
 fn inputs(version: &Version, namespace: &WatchedNamespace, classes: &Classes<'_>) -> Vec<InputValue> {
     let Some(class) = version.class() else { return Vec::new() };
-    let variables = variables(namespace, class);
+    let variables = classes.variables(namespace, class);
     let left_out = class.left_out_elements(&variables, &classes.rules().settings.guarded);
     let mut inputs = class.input_values(&variables);
     for input in inputs.iter_mut().filter(|input| input.bad.is_none()) {
         input.bad = left_out.iter().find(|bad| bad.name == input.name).cloned();
+    }
+    if classes.teams().unknown(namespace.labels()).is_some() {
+        // The operator may well have the team.
+        inputs.iter_mut().filter(|input| input.source == InputSource::Unknown).for_each(|input| input.bad = None);
     }
     inputs
 }

@@ -1,12 +1,13 @@
-//! Checks a class or a Namespace against its definition, as the API server does. A plan cannot ask the server, because
+//! Checks a class, a team or a Namespace against its definition, as the API server does. A plan cannot ask the server, because
 //! its user may only read.
 //!
 //! The rules that are written in CEL or as patterns are checked by decoding the class.
 
 use std::{fmt, sync::LazyLock};
 
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use nsclass_shared::{
-    api::namespace_class_crd,
+    api::{namespace_class_crd, namespace_team_crd},
     class::parse::Spec,
     names::{GROUP, VERSION},
     scope::Selector,
@@ -19,9 +20,12 @@ use serde_json::{Value, json};
 const METADATA: &str = "creationTimestamp deletionGracePeriodSeconds deletionTimestamp finalizers generateName generation \
     managedFields namespace ownerReferences resourceVersion selfLink uid";
 
-/// The schema of the CRD, with the rules for `apiVersion`, `kind` and `metadata` that the API server adds.
-static CLASS_SCHEMA: LazyLock<Value> = LazyLock::new(|| {
-    let mut schema = json!(namespace_class_crd())["spec"]["versions"][0]["schema"]["openAPIV3Schema"].take();
+static CLASS_SCHEMA: LazyLock<Value> = LazyLock::new(|| schema_of(&namespace_class_crd()));
+static TEAM_SCHEMA: LazyLock<Value> = LazyLock::new(|| schema_of(&namespace_team_crd()));
+
+/// The schema of a CRD, with the rules for `apiVersion`, `kind` and `metadata` that the API server adds.
+fn schema_of(crd: &CustomResourceDefinition) -> Value {
+    let mut schema = json!(crd)["spec"]["versions"][0]["schema"]["openAPIV3Schema"].take();
     let string_map = json!({ "type": "object", "additionalProperties": { "type": "string" } });
     let mut metadata =
         json!({ "name": { "type": "string", "maxLength": 63 }, "labels": string_map, "annotations": string_map });
@@ -31,11 +35,11 @@ static CLASS_SCHEMA: LazyLock<Value> = LazyLock::new(|| {
     schema["required"] = json!(["apiVersion", "kind", "metadata", "spec"]);
     let fields = &mut schema["properties"];
     fields["apiVersion"] = json!({ "enum": [format!("{GROUP}/{VERSION}")] });
-    fields["kind"] = json!({ "enum": ["NamespaceClass"] });
+    fields["kind"] = json!({ "enum": [crd.spec.names.kind] });
     fields["metadata"] = json!({ "type": "object", "required": ["name"], "properties": metadata });
     fields["status"] = json!({});
     schema
-});
+}
 
 /// Only the names of the fields. Their values are checked when they are read.
 static NAMESPACE_SCHEMA: LazyLock<Value> = LazyLock::new(|| {
@@ -91,19 +95,31 @@ pub(crate) fn errors(class: &Value) -> Vec<FieldError> {
     if !errors.iter().any(|error| error.path.starts_with("spec")) {
         errors.extend(decoding_error(&class["spec"], "spec", &|spec| spec));
     }
-    if let Some(name) = class["metadata"]["name"].as_str()
+    check_metadata(class, &mut errors);
+    errors
+}
+
+/// The errors of a team.
+pub(super) fn team_errors(team: &Value) -> Vec<FieldError> {
+    let mut errors = Vec::new();
+    check(team, &TEAM_SCHEMA, "", &mut errors);
+    check_metadata(team, &mut errors);
+    errors
+}
+
+fn check_metadata(object: &Value, errors: &mut Vec<FieldError>) {
+    if let Some(name) = object["metadata"]["name"].as_str()
         && !name.split('.').all(is_valid_name_part)
     {
         errors
             .push(FieldError::new("metadata.name", "use only lower-case letters and digits, with - or . between them"));
     }
     // Labels are valid if a selector for them is valid.
-    if let Ok(selector) = serde_json::from_value(json!({ "matchLabels": class["metadata"]["labels"] }))
+    if let Ok(selector) = serde_json::from_value(json!({ "matchLabels": object["metadata"]["labels"] }))
         && let Err(error) = Selector::compile(&selector)
     {
         errors.push(FieldError::new("metadata.labels", error.to_string()));
     }
-    errors
 }
 
 /// Checks the characters between two dots of a name. The schema checks the length.

@@ -7,6 +7,7 @@ use k8s_openapi::api::rbac::v1::{RoleRef, Subject};
 use kube::ResourceExt;
 use nsclass_reconcile::catalog::class_of;
 use nsclass_shared::{
+    class::parse::team::team_of,
     scope::WatchedNamespace,
     text::{counted, first_few},
 };
@@ -52,12 +53,13 @@ impl Check {
     }
 }
 
-/// Apart from `class`, a field is `None` if it is not known.
+/// Apart from `class` and `team`, a field is `None` if it is not known.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Row {
     pub(crate) name: String,
     pub(crate) class: Option<String>,
+    team: Option<String>,
     pub(crate) state: State,
     pub(crate) judged: Option<bool>,
     #[serde(flatten)]
@@ -93,6 +95,8 @@ impl Row {
         let exceptions = binding.map(|binding| binding.exceptions.clone()).unwrap_or_default();
 
         let mut verdicts = Verdicts::of(namespace, objects);
+        let team = team_of(namespace.labels());
+        verdicts.notes.extend(team.map(|team| format!("team {team}")));
         if !exceptions.is_empty() {
             let with_ends = exceptions.iter().map(|exception| format!("{}{}", exception.object, exception.end()));
             verdicts.notes.push(format!("exception for {}", first_few(with_ends, ", ")));
@@ -112,6 +116,7 @@ impl Row {
         };
         Self {
             class: class_of(namespace).map(str::to_owned),
+            team: team.map(str::to_owned),
             state,
             judged: management.is_judged(namespace),
             verdicts,

@@ -21,7 +21,14 @@ use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition},
     class::{
         check::selection::{Choice, Selecting},
-        parse::{copy::Sources, inputs::BadValue, template::Variable},
+        parse::{
+            CompiledClass,
+            copy::Sources,
+            inputs::BadValue,
+            team::{Team, Teams},
+            template::Variable,
+            variables::Variables,
+        },
         render::{exception::Exceptions, keys::Slip},
     },
     config::Settings,
@@ -51,29 +58,23 @@ pub(crate) struct Environment {
     /// For a class that is missing here, all namespaces are assumed to have its latest revision.
     pub(crate) revisions: Revisions,
     pub(crate) roles: KnownRoles,
+    /// The teams before any change.
+    pub(crate) teams: Arc<Teams>,
     pub(crate) now: Timestamp,
 }
 
 impl Environment {
-    fn lookups<'a>(&'a self, namespace: &'a WatchedNamespace) -> Lookups<'a> {
-        Lookups {
-            kinds: &*self.kinds,
-            sources: &self.sources,
-            annotations: namespace.annotations(),
-            definition_is_going: false,
-        }
-    }
-
     pub(crate) fn scope(&self, namespace: &WatchedNamespace) -> Verdict {
         self.settings.scope.judge(&namespace.name_any(), namespace.labels())
     }
 }
 
-/// All classes of the cluster at one point in time.
+/// All classes and teams of the cluster at one point in time.
 pub(crate) struct Classes<'a> {
     environment: &'a Environment,
     pub(crate) catalog: ClassSnapshot,
     pub(crate) names: Vec<String>,
+    teams: Arc<Teams>,
     selecting: Vec<Selecting>,
     /// The selectors of all classes, also of those that are not accepted.
     selectors: OnceLock<Vec<(String, Selector)>>,
@@ -89,7 +90,7 @@ impl<'a> Classes<'a> {
         Self::after(&ClassSnapshot::default(), objects, environment)
     }
 
-    /// Other classes in the same environment. Versions that are compiled already are not compiled again.
+    /// Other classes in the same environment, with its teams. Versions that are compiled already are not compiled again.
     pub(crate) fn with(&self, objects: &BTreeMap<String, DynamicObject>) -> Self {
         Self::after(&self.catalog, objects, self.environment)
     }
@@ -104,6 +105,7 @@ impl<'a> Classes<'a> {
             environment,
             catalog,
             names,
+            teams: environment.teams.clone(),
             selecting,
             selectors: OnceLock::new(),
             general: Mutex::default(),
@@ -113,23 +115,58 @@ impl<'a> Classes<'a> {
     }
 
     /// The classes after a change, when the rollouts that it starts are over.
-    pub(crate) fn changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Self {
-        let mut next = self.replaced_by(objects);
+    pub(crate) fn changed_to(&self, objects: &BTreeMap<String, DynamicObject>, teams: &BTreeMap<String, Team>) -> Self {
+        let mut next = self.replaced_by(objects, teams);
         next.catalog.roll_out_since(&self.catalog);
         next
     }
 
     /// The classes right after a change, when its rollouts have reached no namespace. `None` if no class has rollouts.
-    pub(crate) fn just_changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Option<Self> {
+    pub(crate) fn just_changed_to(
+        &self,
+        objects: &BTreeMap<String, DynamicObject>,
+        teams: &BTreeMap<String, Team>,
+    ) -> Option<Self> {
         let has_rollouts = objects.values().any(|class| class.data["spec"]["rollout"].is_object());
-        has_rollouts.then(|| self.replaced_by(objects))
+        has_rollouts.then(|| self.replaced_by(objects, teams))
     }
 
     /// Like [`Self::with`], but keeps today's revisions, because a write can depend on the previous manifest (class.md C148).
-    fn replaced_by(&self, objects: &BTreeMap<String, DynamicObject>) -> Self {
+    fn replaced_by(&self, objects: &BTreeMap<String, DynamicObject>, teams: &BTreeMap<String, Team>) -> Self {
         let composed = |class: Arc<_>| self.catalog.composed(&class, &self.environment.settings.guarded);
         let replaced = objects.keys().filter_map(|name| Some((name.clone(), composed(self.catalog.get(name)?))));
-        Self { replaced: replaced.collect(), ..self.with(objects) }
+        let mut next = Self { replaced: replaced.collect(), ..self.with(objects) };
+        if !teams.is_empty() {
+            Arc::make_mut(&mut next.teams).extend(teams.values().cloned());
+        }
+        next
+    }
+
+    pub(crate) fn teams(&self) -> &Teams {
+        &self.teams
+    }
+
+    /// The revision of a class, without those that it includes.
+    pub(crate) fn revision_of(&self, class: &str) -> Option<Revision> {
+        Some(self.catalog.parsed(&*self.catalog.get(class)?).revision)
+    }
+
+    pub(crate) fn variables<'v>(
+        &'v self,
+        namespace: &'v WatchedNamespace,
+        class: &'v CompiledClass<'_>,
+    ) -> Variables<'v> {
+        super::keys::variables(namespace, class, &self.teams)
+    }
+
+    fn lookups<'l>(&'l self, namespace: &'l WatchedNamespace) -> Lookups<'l> {
+        Lookups {
+            kinds: &*self.environment.kinds,
+            sources: &self.environment.sources,
+            annotations: namespace.annotations(),
+            teams: &self.teams,
+            definition_is_going: false,
+        }
     }
 
     /// The classes whose selector matches the namespace, accepted or not.
@@ -144,7 +181,12 @@ impl<'a> Classes<'a> {
 
     /// What decides about claims.
     pub(crate) fn rules(&self) -> Rules<'_> {
-        Rules { catalog: &self.catalog, settings: &self.environment.settings, now: self.environment.now }
+        Rules {
+            catalog: &self.catalog,
+            teams: &self.teams,
+            settings: &self.environment.settings,
+            now: self.environment.now,
+        }
     }
 
     /// A home with the earlier revisions that its costs depend on.
@@ -265,7 +307,7 @@ impl<'a> Classes<'a> {
         let unlicensed = ready.filter(|ready| ready.reason == Reason::LicenceRequired.as_str());
         let runtime =
             RuntimeFacts { unlicensed: unlicensed.map(|ready| ready.message.clone()), ..RuntimeFacts::default() };
-        wanted.situation(&environment.lookups(namespace), runtime, environment.now)
+        wanted.situation(&self.lookups(namespace), runtime, environment.now)
     }
 
     /// The reconciles of such a namespace, before their first step.
@@ -277,6 +319,7 @@ impl<'a> Classes<'a> {
         let values = class_of(namespace).map(|class| ValueCheck {
             version: self.version(class, namespace, binding.map(Arc::as_ref)),
             guarded: self.environment.settings.guarded.clone(),
+            teams: self.teams.clone(),
         });
         Simulation::new(self.situation(namespace, binding), namespace, self.environment.roles.clone(), values)
     }
@@ -311,7 +354,7 @@ impl<'a> Classes<'a> {
     ) -> Vec<BadValue> {
         let version = class_of(namespace).map(|class| self.version(class, namespace, binding));
         let Some(class) = version.as_ref().and_then(Version::class) else { return Vec::new() };
-        let variables = super::keys::variables(namespace, class);
+        let variables = self.variables(namespace, class);
         [class.bad_values(&variables), class.left_out_elements(&variables, &self.environment.settings.guarded)].concat()
     }
 

@@ -1,6 +1,6 @@
 //! What is wrong with the labels and annotations of a namespace.
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use kube::ResourceExt;
 use nsclass_reconcile::{
@@ -14,7 +14,7 @@ use nsclass_shared::{
     class::{
         check::{schema::Schemas, value_rules, wrong_default_levels},
         finding::Finding,
-        parse::{CompiledClass, guarded::GuardedKeys, template::Variable, variables::Variables},
+        parse::{CompiledClass, guarded::GuardedKeys, team::Teams, template::Variable, variables::Variables},
         render::{
             exception::UnmatchedException,
             keys::{ClassKeys, KeyCatalog, Slip},
@@ -22,7 +22,7 @@ use nsclass_shared::{
         },
     },
     identity::ObjectIdentity,
-    names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, OBJECT_CLASS_LABEL, PROTECTED_LABEL},
+    names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, OBJECT_CLASS_LABEL, PROTECTED_LABEL, TEAM_LABEL},
     scope::WatchedNamespace,
     text::{first_few, nearest},
 };
@@ -30,9 +30,13 @@ use nsclass_shared::{
 /// The type of a built-in field never changes, so these can judge values for every version of Kubernetes.
 pub(crate) static SCHEMAS: LazyLock<Schemas> = LazyLock::new(Schemas::compiled_in);
 
-pub(crate) fn variables<'a>(namespace: &'a WatchedNamespace, class: &'a CompiledClass<'_>) -> Variables<'a> {
+pub(super) fn variables<'a>(
+    namespace: &'a WatchedNamespace,
+    class: &'a CompiledClass<'_>,
+    teams: &'a Teams,
+) -> Variables<'a> {
     let Target { name, uid, labels, .. } = Target::of(namespace, None);
-    Variables::live(name, uid, labels, namespace.annotations(), class.name())
+    Variables::live(name, uid, labels, namespace.annotations(), class.name()).with_teams(teams)
 }
 
 /// The keys that each class reads.
@@ -44,24 +48,28 @@ impl ReadKeys {
         Self(classes.map(|class| ClassKeys::of(&class)).collect())
     }
 
+    pub(crate) fn catalog(&self) -> KeyCatalog<'_> {
+        KeyCatalog::from_iter(&self.0)
+    }
+
     pub(crate) fn slips(&self, class: &str, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Vec<Slip> {
-        KeyCatalog::from_iter(&self.0).slips(class, namespace.labels(), namespace.annotations(), guarded)
+        self.catalog().slips(class, namespace.labels(), namespace.annotations(), guarded)
     }
 
     pub(crate) fn unread(&self, class: &str, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Vec<Variable> {
-        KeyCatalog::from_iter(&self.0).unread_keys(class, namespace.labels(), namespace.annotations(), guarded)
+        self.catalog().unread_keys(class, namespace.labels(), namespace.annotations(), guarded)
     }
 
     pub(crate) fn unknown(&self, class: &str, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Vec<UnknownKey> {
-        KeyCatalog::from_iter(&self.0).unknown_keys(class, namespace.labels(), namespace.annotations(), guarded)
+        self.catalog().unknown_keys(class, namespace.labels(), namespace.annotations(), guarded)
     }
 
     pub(crate) fn unmatched_exceptions(&self, class: &str, namespace: &WatchedNamespace) -> Vec<UnmatchedException> {
-        KeyCatalog::from_iter(&self.0).unmatched_exceptions(class, &namespace.name_any(), namespace.annotations())
+        self.catalog().unmatched_exceptions(class, &namespace.name_any(), namespace.annotations())
     }
 
     pub(crate) fn reads(&self, class: &str, key: &str) -> bool {
-        KeyCatalog::from_iter(&self.0).reads(class, key)
+        self.catalog().reads(class, key)
     }
 
     /// The one of these keys that was probably meant to be the `wanted` one. A key that the class reads is meant as it
@@ -72,7 +80,7 @@ impl ReadKeys {
         wanted: &str,
         keys: impl Iterator<Item = &'k str>,
     ) -> Option<&'k str> {
-        let catalog = KeyCatalog::from_iter(&self.0);
+        let catalog = self.catalog();
         nearest(wanted, keys.filter(|key| !catalog.reads(class, key)))
     }
 }
@@ -88,8 +96,8 @@ pub(crate) fn mistyped_class_label(namespace: &WatchedNamespace) -> Option<Strin
     let labels = namespace.labels().keys().map(String::as_str).filter(|key| !key.starts_with(GUARDED_PREFIX));
     // The objects of a class have this label, so it is easily copied.
     let of_objects = namespace.labels().contains_key(OBJECT_CLASS_LABEL).then_some(OBJECT_CLASS_LABEL);
-    let written =
-        of_objects.or(nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key))))?;
+    let written = of_objects
+        .or(nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL, TEAM_LABEL].contains(key))))?;
     Some(format!("it has the label {written}; did you mean {CLASS_LABEL}?"))
 }
 
@@ -98,19 +106,20 @@ pub(crate) fn mistyped_class_label(namespace: &WatchedNamespace) -> Option<Strin
 pub(crate) struct ValueCheck {
     pub(super) version: Version,
     pub(super) guarded: GuardedKeys,
+    pub(super) teams: Arc<Teams>,
 }
 
 impl ValueCheck {
     /// The class and the index of the item that gives this object.
     pub(super) fn item_of(&self, object: &ObjectIdentity, namespace: &WatchedNamespace) -> Option<(String, usize)> {
         let class = self.version.class()?;
-        let item = class.item_for(object, &variables(namespace, class), &self.guarded)?;
+        let item = class.item_for(object, &variables(namespace, class, &self.teams), &self.guarded)?;
         Some((item.included_class().unwrap_or(class.name()).to_owned(), item.item_ref().index))
     }
 
     pub(super) fn refusal(&self, step: &Step, namespace: &WatchedNamespace) -> Option<Refusal> {
         let class = self.version.class()?;
-        let variables = variables(namespace, class);
+        let variables = variables(namespace, class, &self.teams);
         let mut errors = match step {
             Step::Apply { object, manifest, .. } => {
                 let item = class.item_for(&object.identity, &variables, &self.guarded)?;

@@ -16,10 +16,11 @@ use kube::{
 use nsclass_reconcile::catalog::{ParsedClass, parse_revision};
 use nsclass_runtime::{ServedKinds, sentence};
 use nsclass_shared::{
-    api::{NamespaceClass, NamespaceClassBinding, NamespaceClassRevision, Revision},
+    api::{NamespaceClass, NamespaceClassBinding, NamespaceClassRevision, NamespaceTeam, Revision},
     class::parse::{
         CompiledItem, ReadClass,
         copy::{Content, Source, Sources},
+        team::{Absence, Team, Teams},
     },
     config::Settings,
     names::REVISION_LABEL,
@@ -124,6 +125,20 @@ impl Reader {
         Ok(classes.into_iter().map(|class| (class.name_any(), class)).collect())
     }
 
+    /// Lists the teams. Without their CRD there are none, and without the right they are unknown.
+    pub(crate) async fn teams(&self) -> Result<Teams> {
+        let api = Api::<NamespaceTeam>::all(self.client.clone());
+        let error = match pages::all(async |page| api.list(&page).await).await {
+            Ok(teams) => return Ok(Teams::new(teams.iter().map(Team::of), Absence::DoesNotExist)),
+            Err(error) => error,
+        };
+        match error.downcast_ref() {
+            Some(kube::Error::Api(status)) if status.code == 404 => Ok(Teams::default()),
+            Some(kube::Error::Api(status)) if status.code == 403 => Ok(Teams::new([], Absence::Unreadable)),
+            _ => Err(error.context("cannot list teams")),
+        }
+    }
+
     /// Leaves out the notes about the sources of other classes, which a change of these does not concern.
     pub(crate) fn note_only_sources_of<'c>(&mut self, classes: impl Iterator<Item = &'c DynamicObject>) {
         let read = classes.filter_map(|class| ReadClass::of_value("", class.data["spec"].clone()).ok());
@@ -132,7 +147,7 @@ impl Reader {
         self.noted_sources = Some(read.flat_map(sources).collect());
     }
 
-    /// What the operator knows besides, for all of these classes.
+    /// What the operator knows besides, for all of these classes. It has no teams yet.
     pub(crate) async fn environment<'c>(
         &mut self,
         operator: &Operator,
@@ -167,6 +182,7 @@ impl Reader {
 
         Ok(Environment {
             roles: KnownRoles::default(),
+            teams: Arc::default(),
             settings,
             kinds: Box::new(self.kinds.clone()),
             sources,

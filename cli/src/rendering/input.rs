@@ -1,4 +1,4 @@
-//! Reads the classes and the namespaces to render.
+//! Reads the classes, the teams and the namespaces to render.
 
 use std::{collections::BTreeMap, path::PathBuf};
 
@@ -23,6 +23,7 @@ const NO_UID: &str = "00000000-0000-0000-0000-000000000000";
 #[derive(Debug)]
 pub(crate) struct Input {
     pub(super) classes: BTreeMap<String, Document>,
+    pub(super) teams: BTreeMap<String, Document>,
     pub(super) namespaces: Vec<(WatchedNamespace, Document)>,
     /// The schemas of the CRDs beside the classes, and in them.
     pub(super) schemas: Schemas,
@@ -77,9 +78,13 @@ impl Input {
             shown(namespace_files)
         );
 
+        let documents = class_documents.iter().chain(namespace_documents.iter().flatten());
+        let teams: Vec<_> = documents.filter(|document| document.is_team()).collect();
+
         let namespaces = namespaces.into_values().map(|document| Ok((namespace_of(&document)?, document)));
         Ok(Self {
             classes,
+            teams: by_name("NamespaceTeam", &teams)?,
             schemas: input::defined_schemas(&class_documents),
             namespaces: namespaces.collect::<Result<_>>()?,
         })

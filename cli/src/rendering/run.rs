@@ -26,15 +26,21 @@ use nsclass_shared::{
             value_rules,
         },
         finding::{Finding, Reason},
-        parse::{CompiledClass, ReadClass, Unreadable, variables::Variables},
+        parse::{
+            CompiledClass, ReadClass, Unreadable,
+            inputs::InputSource,
+            team::{Teams, team_of},
+            variables::Variables,
+        },
         render::{
             RenderedItems, RenderedObject,
             exception::{self, Exceptions},
+            keys::classes_that_read_keys,
         },
     },
     config::{Config, Settings},
     identity::Gvk,
-    names::{CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, GUARDED_PREFIX},
+    names::{CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, GUARDED_PREFIX, TEAM_LABEL},
     scope::WatchedNamespace,
     text::nearest,
 };
@@ -78,6 +84,7 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
         resources: kinds.resources().collect(),
         catalog: &catalog,
         keys: ReadKeys::of(&catalog),
+        teams: &input::teams(input.teams.values()),
         only_class: if mode.is_validate() { None } else { input.only_class() },
         out,
         outcome: RenderOutcome::default(),
@@ -88,6 +95,7 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
         input.classes.iter().map(|(name, document)| (name.as_str(), run.check(name, document))).collect();
 
     let selecting: Vec<_> = catalog.all().iter().filter_map(|class| selecting(&catalog, &settings, class)).collect();
+    let mut classes_of_teams: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for (namespace, document) in &input.namespaces {
         if mode.is_validate() {
             for mistake in namespace_mistakes(document).into_iter().chain(copied_gate_label(document)) {
@@ -96,7 +104,11 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
         }
 
         let place = run.place(document, Some(CLASS_LABEL));
-        let Some(name) = run.choose_class(namespace, &selecting, &place) else { continue };
+        let class = run.choose_class(namespace, &selecting, &place);
+        if let Some(team) = team_of(namespace.labels()) {
+            classes_of_teams.entry(team).or_default().extend(classes_that_read_keys(namespace.labels()).chain(class));
+        }
+        let Some(name) = class else { continue };
         match checked.get(name) {
             Some(Some(class)) => run.render(class, namespace, document),
             Some(None) => {}
@@ -110,6 +122,9 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
     }
 
     run.say_wrong_values();
+    for (name, document) in &input.teams {
+        run.check_team(document, &Vec::from_iter(classes_of_teams.remove(name.as_str()).unwrap_or_default()));
+    }
 
     let mut items = checked.values().flatten().flat_map(|checked| checked.class.compiled.items());
     let has_failed = run.outcome.has_errors || (mode.is_validate() && crate::output::has_warned());
@@ -127,6 +142,7 @@ struct Run<'a> {
     resources: BTreeSet<String>,
     catalog: &'a ClassSnapshot,
     keys: ReadKeys,
+    teams: &'a Teams,
     only_class: Option<&'a str>,
     out: &'a Output,
     outcome: RenderOutcome,
@@ -270,6 +286,7 @@ impl<'a> Run<'a> {
             kinds: &|gvk: &Gvk| scope(kinds, gvk),
             sources: &BTreeMap::new(),
             annotations: namespace.annotations(),
+            teams: self.teams,
             definition_is_going: false,
         };
         let Ok(version) = Version::of::<Infallible>(catalog, &|_, _| Ok(None), settings, class.name(), target);
@@ -285,7 +302,13 @@ impl<'a> Run<'a> {
 
         let variables = target.variables(&lookups, class.name());
         for bad in class.bad_values(&variables) {
-            let place = self.place(document, Some(&format!("{GUARDED_PREFIX}{}", bad.name)));
+            let key = match bad.source {
+                // The check of the team says it once.
+                InputSource::Team if self.mode.is_validate() => continue,
+                InputSource::Unknown => TEAM_LABEL.to_owned(),
+                _ => format!("{GUARDED_PREFIX}{}", bad.name),
+            };
+            let place = self.place(document, Some(&key));
             self.say(&(place + &prefix), &bad.finding());
         }
 
@@ -363,9 +386,8 @@ impl<'a> Run<'a> {
     fn check_keys(&self, class: &CompiledClass<'_>, namespace: &WatchedNamespace, document: &Document, prefix: &str) {
         let name = class.name();
         let guarded = &self.settings.guarded;
-        let other_keys = if let Mode::Validate { other_keys } = self.mode { other_keys } else { &[] };
         let warn = |key: &str, text: &str| {
-            if other_keys.iter().all(|other| other != key && key.strip_prefix(GUARDED_PREFIX) != Some(other)) {
+            if !self.mode.is_other_key(key) {
                 self.warn(&format!("{}{prefix}{text}", self.place(document, Some(key))));
             }
         };
@@ -385,6 +407,28 @@ impl<'a> Run<'a> {
                     &format!("class {name} does not read {key}; rename or remove it, or name it in --other-keys"),
                 );
             }
+        }
+    }
+
+    /// Compares a team with the classes of its namespaces in the files. Without any, all classes count.
+    fn check_team(&mut self, document: &Document, classes: &[&str]) {
+        let mut errors = document.team_errors();
+        let team = document.team();
+        let catalog = self.keys.catalog();
+        let place = |input: &str| document.place(&format!("spec.inputs[{input}]"));
+        if self.mode.is_validate() {
+            let bad_values = catalog.bad_values_of_team(&team, classes);
+            errors.extend(bad_values.iter().map(|bad| format!("{}: {bad} ({})", place(&bad.name), bad.reason())));
+        }
+
+        let classes = if classes.is_empty() { &catalog.classes() } else { classes };
+        for unread in catalog.unread_inputs(&team, classes) {
+            if self.mode.is_validate() && !self.mode.is_other_key(&format!("{GUARDED_PREFIX}{}", unread.name)) {
+                self.warn(&format!("{}: {}", place(&unread.name), unread.words));
+            }
+        }
+        for error in errors {
+            self.error(&error);
         }
     }
 

@@ -3,6 +3,7 @@
 mod assumptions;
 mod guardrails;
 mod sources;
+mod teams;
 
 use std::{fs, process::Command};
 

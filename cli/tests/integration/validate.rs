@@ -346,3 +346,20 @@ fn c86_one_mistake_in_an_item_is_printed_once_and_points_at_the_class() {
     assert!(code != 0 && errors.len() == 1, "{said}");
     assert!(errors[0].contains("new.yaml:1") && errors[0].contains("in 3 namespaces ("), "{said}");
 }
+
+#[test]
+fn c155_a_mistake_in_a_team_fails_with_its_line() {
+    let team = "apiVersion: nsclass.io/v1alpha1\nkind: NamespaceTeam\nmetadata: { name: heron }\nspec:\n  inputs:\n    size: large\n";
+    let member = NAMESPACE.replace("name: team }", "name: team, nsclass.io/team: heron }");
+    let validate = |team: &str| nsclass(&[("c.yaml", CLASS), ("n.yaml", &member), ("t.yaml", team)], "validate -f .");
+
+    assert_eq!(validate(team).0, 0);
+    for (right, wrong, words) in [
+        ("size:", "sise:", "t.yaml:6: no class of NamespaceTeam heron reads its input sise; did you mean size?"),
+        ("large", "huge", r#"t.yaml:6: size of NamespaceTeam heron cannot be "huge""#),
+        ("inputs:", "input:", "t.yaml:5: NamespaceTeam heron: spec.input: unknown field; did you mean inputs?"),
+    ] {
+        let (code, said) = validate(&team.replace(right, wrong));
+        assert!(code == 1 && said.contains(words), "{said}");
+    }
+}

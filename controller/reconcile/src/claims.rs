@@ -27,6 +27,7 @@ use jiff::Timestamp;
 use kube::{ResourceExt, core::ObjectMeta};
 use nsclass_shared::{
     api::{Assessment, ClaimStatus, ClassStatus, NamespaceClaim, NamespaceClassBinding, Revision},
+    class::parse::team::Teams,
     config::Settings,
     names::{BUDGET_ANNOTATION, HOME_USAGE_ANNOTATION},
     scope::WatchedNamespace,
@@ -37,7 +38,7 @@ use crate::catalog::{Catalog, ParsedClass, class_of};
 
 pub use amounts::{Amounts, amount, in_units, written as quantity};
 pub use life::{Life, home_of, is_kept};
-pub use member::{home_state, is_home};
+pub use member::{home_state, is_home, undone_keys};
 pub use reason::ClaimReason;
 pub use usage::Usage;
 
@@ -87,6 +88,8 @@ pub enum Unlicensed {
 pub struct Rules<'a> {
     /// The classes.
     pub catalog: &'a dyn Catalog,
+    /// The teams of the homes and of their namespaces.
+    pub teams: &'a Teams,
     /// The configuration.
     pub settings: &'a Settings,
     /// The time, in whole seconds.

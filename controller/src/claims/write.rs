@@ -15,12 +15,13 @@ use kube::{
     api::{ObjectMeta, Patch, PatchParams, PostParams},
     core::PartialObjectMetaExt,
 };
-use nsclass_reconcile::claims::{Decision, Home, Life, Write};
+use nsclass_reconcile::claims::{Decision, Home, Life, Write, undone_keys};
 use nsclass_runtime::{Unscoped, deletion, sentence};
 use nsclass_shared::{
     api::{ClaimStatus, NamespaceClaim},
     identity::{GroupKind, ObjectIdentity},
     names::{CLASS_LABEL, FIELD_MANAGER, GROUP, HOME_USAGE_ANNOTATION, KEPT_ANNOTATION, STATUS_MANAGER},
+    text::first_few,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -73,7 +74,14 @@ async fn send(context: &Context, home: &mut Home, name: &str, write: Write) -> R
             created.metadata
         }
         Write::Patch(patch) => {
-            let patched = api.patch_metadata(name, &patch_params(), &Patch::Merge(patch)).await?;
+            let patched = api.patch_metadata(name, &patch_params(), &Patch::Merge(&patch)).await?;
+            let undone = home.members.get(name).map(|member| undone_keys(member, &patch)).unwrap_or_default();
+            if !undone.is_empty() {
+                let keys = first_few(undone, ", ");
+                let note =
+                    format!("set {keys} of namespace {name} back, because that is a copy from the home {}", home.name);
+                announce(context, home, name, "KeyRestored", &note);
+            }
             if patched.resource_version() != home.members.get(name).and_then(ResourceExt::resource_version) {
                 log_namespace(&patched, Change::Updated, "updated a claimed namespace");
             }

@@ -1,15 +1,29 @@
 //! The state of the home of a claimed namespace (class.md C112). A **home** is the namespace in which a team creates its
 //! `NamespaceClaim`s.
 
-use kube::ResourceExt;
-use nsclass_reconcile::claims::{home_state, is_home};
-use nsclass_shared::{
-    names::HOME_LABEL,
-    scope::{HomeState, Verdict},
+use k8s_openapi::api::core::v1::Namespace;
+use kube::{
+    Api, Resource, ResourceExt,
+    api::{Patch, PatchParams},
 };
+use nsclass_reconcile::{
+    catalog::class_of,
+    claims::{home_state, is_home},
+};
+use nsclass_shared::{
+    class::render::keys::inherited_keys,
+    names::{FIELD_MANAGER, HOME_LABEL, INHERITED_ANNOTATION},
+    scope::{HomeState, Verdict},
+    suspension::is_suspended,
+    text::first_few,
+};
+use serde_json::json;
 
 use super::live::live_namespace;
-use crate::state::context::{Context, WatchedNamespace};
+use crate::{
+    change_log::{Change, log_namespace_change},
+    state::context::{Context, WatchedNamespace},
+};
 
 /// Sends a request only if the caches do not show a home of this instance.
 pub(super) async fn state(context: &Context, member: Option<&WatchedNamespace>) -> Result<HomeState, kube::Error> {
@@ -27,6 +41,33 @@ pub(super) async fn state(context: &Context, member: Option<&WatchedNamespace>) 
     let rule = context.scope.handle().load().rule().clone();
     let is_in_scope = home.as_ref().is_some_and(|home| rule.judge(name, home.labels()) == Verdict::InScope);
     Ok(home_state(member, home.as_ref(), is_in_scope && !has_other_instance(context, name)))
+}
+
+/// Makes the copied keys its own, if a namespace has lost the label of its home. The periodic pass repeats a write that
+/// fails.
+pub(super) async fn release_keys(context: &Context, name: &str) {
+    let Some(namespace) = context.namespace(name) else { return };
+    let annotations = namespace.annotations();
+    if !annotations.contains_key(INHERITED_ANNOTATION)
+        || namespace.labels().contains_key(HOME_LABEL)
+        || is_suspended(annotations)
+        || has_other_instance(context, name)
+    {
+        return;
+    }
+
+    let version = namespace.resource_version();
+    let patch = json!({ "metadata": { "resourceVersion": version, "annotations": { INHERITED_ANNOTATION: null } } });
+    let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
+    match Api::<Namespace>::all(context.client.clone()).patch_metadata(name, &params, &Patch::Merge(patch)).await {
+        Ok(patched) => {
+            log_namespace_change(name, class_of(&namespace), Change::Updated, "released the keys of a former home");
+            let keys = first_few(inherited_keys(annotations), ", ");
+            let note = format!("namespace {name} has no home any more, so these copied keys are now its own: {keys}");
+            context.events.record(patched.object_ref(&()), "KeysReleased", true, note);
+        }
+        Err(error) => tracing::debug!(%error, "could not release the keys of a former home"),
+    }
 }
 
 /// Enqueues the claimed namespaces of a home that has changed, or whose binding has, unless it is served as before.

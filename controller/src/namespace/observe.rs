@@ -7,10 +7,13 @@
 use jiff::{RoundMode, Timestamp, TimestampRound, Unit};
 use kube::ResourceExt;
 use nsclass_reconcile::namespace::{Basis, Lookups, RuntimeFacts, Situation, Subject, Wanted, damage};
-use nsclass_shared::scope::{Snapshot, Verdict};
+use nsclass_shared::{
+    class::parse::team::team_of,
+    scope::{Snapshot, Verdict},
+};
 use thiserror::Error;
 
-use super::{home, live::live_namespace, recover};
+use super::{home, live::live_namespace, recover, team};
 use crate::state::{
     bindings::Damaged,
     context::{Context, WatchedNamespace},
@@ -102,6 +105,10 @@ pub(super) async fn observe(
         .look_up((&to_render, wanted.reads_annotations()), wanted.has_deleted_class(), name, &context.kinds)
         .await?;
 
+    let labels = namespace.iter().map(ResourceExt::labels).chain([&inputs.labels]).filter(|_| !to_render.is_empty());
+    let teams = team::read(context, labels).await?;
+    let team = namespace.as_ref().and_then(|namespace| team_of(namespace.labels()));
+
     // If the inventory is damaged or may be incomplete, search for the objects of the namespace by their labels.
     let needs_search =
         binding.as_ref().is_some_and(|binding| damage(binding).is_some() || context.retry_state.needs_search(name));
@@ -116,11 +123,12 @@ pub(super) async fn observe(
         search,
         unlicensed: if needs_licence { why_unlicensed(context, basis) } else { None },
         unrecorded: context.drift.unrecorded.of(name, inventory),
+        classes_of_team: team.map(|team| context.teams.classes(team)).unwrap_or_default(),
     };
 
     // Rendering must know which IP ranges the API server has refused in earlier reconciles.
-    let kinds = Refusing(inputs.lookups().kinds, context.retry_state.ranges(name));
-    let lookups = Lookups { kinds: &kinds, ..inputs.lookups() };
+    let kinds = Refusing(inputs.lookups(&teams).kinds, context.retry_state.ranges(name));
+    let lookups = Lookups { kinds: &kinds, ..inputs.lookups(&teams) };
     Ok(wanted.with_labels(&inputs.labels).with_home(home).situation(&lookups, runtime, now()))
 }
 

@@ -102,6 +102,9 @@ async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
             // The watch enqueues the namespace again when it delivers the new version.
             return;
         }
+        if verdict == Verdict::InScope {
+            Box::pin(super::home::release_keys(context, name)).await;
+        }
     }
     drop(scope);
 

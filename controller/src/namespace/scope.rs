@@ -24,6 +24,7 @@ pub(crate) fn on_change(context: &Context, change: &Change) {
     let namespace = context.namespace(&change.namespace);
     context.homes.on_change(&change.namespace, namespace.as_deref());
     super::home::on_change(context, &change.namespace);
+    super::team::on_change(context, &change.namespace, namespace.as_deref());
 
     if namespace.as_ref().is_none_or(|namespace| is_affected(context, namespace)) {
         if change.is_urgent {

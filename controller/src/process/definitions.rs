@@ -88,6 +88,10 @@ pub async fn ensure(client: &Client, claims: ClaimsConfig) -> Result<(), Definit
         let name = needed.name_any();
         let live = match definitions.get(&name).await {
             Ok(live) => live,
+            // Without it, every team is missing, and that stops nothing else (class.md C154).
+            Err(kube::Error::Api(status)) if status.code == 404 && needed.spec.names.kind == "NamespaceTeam" => {
+                continue;
+            }
             Err(kube::Error::Api(status)) if is_definitely_absent(&status, &name) => {
                 return Err(DefinitionError::Missing(name));
             }

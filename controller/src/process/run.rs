@@ -27,7 +27,7 @@ use crate::{
     licence,
     licence::usage,
     metrics::Metrics,
-    namespace::{deferred_bindings, reconcile, roles, scope},
+    namespace::{deferred_bindings, reconcile, roles, scope, team},
     process::{
         args::{Args, Role},
         definitions, duplicate_instance, gauges,
@@ -47,6 +47,7 @@ use crate::{
         retry_state::RetryState,
         right_contents::RightContents,
         selecting_classes::SelectingClasses,
+        teams::TeamMembers,
     },
     watch::{
         account_watch, drift_watches, source_watches,
@@ -160,6 +161,7 @@ fn new_context(
         standing: Arc::new(Standing::default()),
         classes: Classes::new(client.clone(), class_writer.as_reader()),
         selections: SelectingClasses::default(),
+        teams: TeamMembers::default(),
         bindings: Bindings::default(),
         kinds: ServedKinds::new(client.clone()),
         drift: Drift::default(),
@@ -291,6 +293,7 @@ async fn start_leading(
         drift_watches::run(context.clone(), shutdown.clone()),
         source_watches::run(context.clone(), shutdown.clone()),
         claims::run(&context, shutdown.clone()),
+        team::watch(&context, shutdown.clone()),
         account_watch::run(&context, shutdown)
     )?;
     Ok(())

@@ -16,7 +16,7 @@ use crate::{
     state::{
         bindings::Bindings, classes::Classes, drift::Drift, events::Events, failed_writes::FailedWrites, homes::Homes,
         licence_gate::Gate, queue::WorkQueue, removals::Removals, retry_state::RetryState,
-        right_contents::RightContents, selecting_classes::SelectingClasses,
+        right_contents::RightContents, selecting_classes::SelectingClasses, teams::TeamMembers,
     },
 };
 
@@ -46,6 +46,8 @@ pub struct Context {
     pub classes: Classes,
     /// The classes that select namespaces.
     pub selections: SelectingClasses,
+    /// The namespaces of each team.
+    pub teams: TeamMembers,
     /// The bindings.
     pub bindings: Bindings,
     /// The kinds that the API server serves.

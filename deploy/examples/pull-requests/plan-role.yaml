@@ -1,6 +1,6 @@
 # What a job needs to run nsclass plan for pull requests. Give the job an identity in the group nsclass-plan.
 #
-# These roles change nothing, but they show the environment of every pod, every ConfigMap, and all that your classes contain.
+# These roles change nothing, but they show the environment of every pod, every ConfigMap, and all that your classes and teams contain.
 # Do not give them to a job that runs code from a pull request before it is reviewed.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -8,7 +8,7 @@ metadata:
   name: nsclass-plan
 rules:
   # What the classes give each namespace now.
-  - { apiGroups: [nsclass.io], resources: [namespaceclasses, namespaceclassbindings], verbs: [list] }
+  - { apiGroups: [nsclass.io], resources: [namespaceclasses, namespaceclassbindings, namespaceteams], verbs: [list] }
   - { apiGroups: [""], resources: [namespaces], verbs: [list] }
   # Which roles and limits would be lost, also outside classes.
   - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles, clusterrolebindings, roles, rolebindings], verbs: [list] }

@@ -25,6 +25,7 @@ mod scope_handle;
 mod scoped_client;
 mod sentence;
 mod supervise;
+mod teams;
 mod telemetry;
 #[cfg(test)]
 mod testing;
@@ -58,6 +59,7 @@ pub use scope_handle::ScopeHandle;
 pub use scoped_client::{Scoped, ScopedClient, Unscoped};
 pub use sentence::sentence;
 pub use supervise::{Ended, Supervisor, stop_on_signal};
+pub use teams::read_teams;
 pub use telemetry::LogFormat;
 use telemetry::init_logs;
 pub use text_object::TextObject;

@@ -7,8 +7,8 @@ use kube::CustomResourceExt;
 use serde_json::json;
 
 use super::{
-    ClusterWatchRule, GitProvider, GitTarget, NamespaceClaim, NamespaceClassBinding, NamespaceClassRevision, WatchRule,
-    class::NamespaceClass,
+    ClusterWatchRule, GitProvider, GitTarget, NamespaceClaim, NamespaceClassBinding, NamespaceClassRevision,
+    NamespaceTeam, WatchRule, class::NamespaceClass,
 };
 
 /// All definitions, in the order in which they are installed.
@@ -16,7 +16,7 @@ pub fn crds() -> Vec<CustomResourceDefinition> {
     [namespace_class_crd(), namespace_class_binding_crd(), polished(NamespaceClassRevision::crd())]
         .into_iter()
         .chain(writeback_crds())
-        .chain([polished(NamespaceClaim::crd())])
+        .chain([polished(NamespaceClaim::crd()), namespace_team_crd()])
         .collect()
 }
 
@@ -28,6 +28,21 @@ pub(crate) fn writeback_crds() -> Vec<CustomResourceDefinition> {
 /// `namespaceclasses.nsclass.io`, with the status subresource.
 pub fn namespace_class_crd() -> CustomResourceDefinition {
     polished(NamespaceClass::crd())
+}
+
+/// `namespaceteams.nsclass.io`. An input without a value is stored, and is a bad value. If the API server dropped it,
+/// deleting the last line of a list would give the default groups their access.
+pub fn namespace_team_crd() -> CustomResourceDefinition {
+    let mut crd = polished(NamespaceTeam::crd());
+    for version in &mut crd.spec.versions {
+        let root = version.schema.as_mut().and_then(|schema| schema.open_api_v3_schema.as_mut());
+        let inputs =
+            root.and_then(|root| root.properties.as_mut()?.get_mut("spec")?.properties.as_mut()?.get_mut("inputs"));
+        if let Some(JSONSchemaPropsOrBool::Schema(values)) = inputs.and_then(|it| it.additional_properties.as_mut()) {
+            values.nullable = Some(true);
+        }
+    }
+    crd
 }
 
 /// `namespaceclassbindings.nsclass.io`, without the status subresource. With it, the API server would drop a status

@@ -27,6 +27,7 @@ mod rollout_source;
 pub mod secret_values;
 pub(super) mod settings;
 pub(super) mod size;
+pub mod team;
 pub mod template;
 pub mod variables;
 pub mod wait_for;

@@ -80,10 +80,22 @@ pub async fn ask_about_classes(cp: &ControlPlane, prefix: &str, address: SocketA
 /// # Errors
 /// When the server refuses.
 pub async fn ask_about_namespaces(cp: &ControlPlane, url: &str, ca: &str, timeout: Timeout) -> Result<()> {
+    ask_only(cp, "namespaces.nsclass.io", url, ca, timeout).await
+}
+
+/// The same for teams.
+///
+/// # Errors
+/// As [`ask_about_namespaces`].
+pub async fn ask_about_teams(cp: &ControlPlane, url: &str, ca: &str, timeout: Timeout) -> Result<()> {
+    ask_only(cp, "namespaceteams.nsclass.io", url, ca, timeout).await
+}
+
+async fn ask_only(cp: &ControlPlane, name: &str, url: &str, ca: &str, timeout: Timeout) -> Result<()> {
     let mut configuration: Value = serde_saphyr::from_str(TEMPLATE)?;
     let hooks = configuration["webhooks"].as_array_mut().context("no webhooks")?;
-    hooks.retain(|hook| hook["name"] == "namespaces.nsclass.io");
-    let hook = hooks.first_mut().context("no webhook for namespaces")?;
+    hooks.retain(|hook| hook["name"] == name);
+    let hook = hooks.first_mut().with_context(|| format!("no webhook {name}"))?;
     hook["clientConfig"] = json!({ "url": url, "caBundle": ByteString(ca.as_bytes().to_vec()) });
     timeout.set_in(hook);
     cp.apply_yaml(&configuration.to_string()).await?;

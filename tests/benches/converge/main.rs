@@ -36,6 +36,7 @@ mod plan;
 mod policies;
 mod rates;
 mod restart;
+mod teams;
 mod window;
 mod workloads;
 
@@ -98,6 +99,9 @@ struct Args {
     /// Only compares a class with inputs with one that reads the same annotations without them.
     #[arg(long)]
     inputs: bool,
+    /// Only measures an edit of a team with 100 namespaces, among 1,000 teams.
+    #[arg(long)]
+    teams: bool,
     /// Only compares the rates with and without the log.
     #[arg(long)]
     log: bool,
@@ -125,6 +129,9 @@ async fn main() -> Result<()> {
     }
     if args.inputs {
         return inputs::measure(&args).await;
+    }
+    if args.teams {
+        return teams::measure(&args).await;
     }
     if args.log {
         return log::measure(&args).await;

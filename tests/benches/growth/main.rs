@@ -12,6 +12,7 @@ mod cost;
 mod files;
 mod mistakes;
 mod shape;
+mod teams;
 mod writes;
 
 use anyhow::Result;
@@ -55,6 +56,7 @@ async fn main() -> Result<()> {
         let shape = Shape::new(seed, classes);
         let mut costs = files::measure(&shape).await?;
         costs.extend(mistakes::measure(classes).await?);
+        costs.extend(teams::measure(10 * classes).await?);
         if !args.files {
             costs.extend(cluster::measure(&shape).await?);
         }

@@ -307,7 +307,11 @@ impl Reader {
     pub(super) async fn read_text(&self, markdown: &str) -> Result<()> {
         for (language, block) in all_blocks(markdown) {
             match &*language {
-                "yaml" if block.contains("kind: NamespaceClass\n") => self.save(&block)?,
+                "yaml"
+                    if ["kind: NamespaceClass\n", "kind: NamespaceTeam\n"].iter().any(|kind| block.contains(kind)) =>
+                {
+                    self.save(&block)?
+                }
                 "sh" => drop(self.run(&block).await?),
                 "console" => {
                     for (command, shown) in block.split("$ ").filter_map(|part| part.split_once('\n')) {

@@ -105,7 +105,8 @@ impl Team {
         for event in events {
             self.happen(event.clone());
         }
-        let rules = Rules { catalog: &operator.classes, settings: &operator.settings, now: self.now };
+        let rules =
+            Rules { catalog: &operator.classes, teams: &operator.teams, settings: &operator.settings, now: self.now };
         self.home.failed.clear();
         let stored = |key: (String, _)| Some((key.clone(), operator.revisions.get(&key.0)?.get(&key.1)?.clone()));
         self.home.revisions = self.home.earlier_revisions(rules).into_iter().filter_map(stored).collect();

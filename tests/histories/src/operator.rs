@@ -27,7 +27,10 @@ use nsclass_shared::{
     api::{Host, NamespaceClass, NamespaceClassBinding, NamespaceClassRevision, Revision, RevisionSpec},
     class::{
         check::selection::Selecting,
-        parse::copy::{Content, Source, Sources},
+        parse::{
+            copy::{Content, Source, Sources},
+            team::Teams,
+        },
     },
     config::{Config, Settings},
     identity::Gvk,
@@ -61,6 +64,7 @@ pub struct Operator {
     pub settings: Arc<Settings>,
     pub now: Timestamp,
     pub classes: Classes,
+    pub teams: Teams,
     pub revisions: BTreeMap<String, BTreeMap<Revision, ParsedClass>>,
     /// The revisions of each class as the API server has them, the latest at the end.
     pub history: BTreeMap<String, Vec<Arc<NamespaceClassRevision>>>,
@@ -127,6 +131,7 @@ impl Operator {
             settings: settings().into(),
             now: "2027-01-01T00:00:00Z".parse().unwrap(),
             classes: Classes::default(),
+            teams: Teams::default(),
             revisions: BTreeMap::new(),
             history: BTreeMap::new(),
             servers: NAMESPACES.map(|name| (name, Server::new(name))).into(),
@@ -300,7 +305,7 @@ impl Operator {
         let Ok(wanted) = Wanted::of(&catalog, &history, &self.settings, subject);
         let (sources, annotations) =
             (&self.sources(), &namespace.as_ref().map(ResourceExt::annotations).cloned().unwrap_or_default());
-        let lookups = Lookups { kinds: &kinds, sources, annotations, definition_is_going: false };
+        let lookups = Lookups { kinds: &kinds, sources, annotations, teams: &self.teams, definition_is_going: false };
         let unrecorded = marked().map(|it| it.0).filter(|it| server.entry(it).is_none()).map(reference).collect();
         let mut runtime = RuntimeFacts { suspects, unrecorded, ..RuntimeFacts::default() };
         if is_search_due || binding.is_some_and(|binding| damage(binding).is_some()) {

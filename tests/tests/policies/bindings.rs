@@ -89,3 +89,24 @@ async fn the_verb_manage_on_one_binding_allows_to_write_that_one() -> Result<()>
     Ask::delete(&path).done(&manager.client).await?;
     Ok(())
 }
+
+#[tokio::test]
+async fn c153_a_team_and_the_label_that_names_it_need_the_verb_on_all_bindings() -> Result<()> {
+    const TEAMS: &str = "/apis/nsclass.io/v1alpha1/namespaceteams";
+    let stage = Stage::open("team-writer").await?;
+    let manager = stage.editor("manager").await?;
+    let name = stage.namespace_with("pay", json!({})).await?;
+    manager.may_manage(&[&name]).await?;
+    let team = json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceTeam", "metadata": { "name": name }, "spec": {} });
+    let says = ["manage on all NamespaceClassBindings"];
+
+    Ask::post(TEAMS, team.clone()).denied(&manager.client, POLICY, &says).await?;
+    Ask::post(TEAMS, team).done(&stage.admin).await?;
+    let path = format!("{TEAMS}/{name}");
+    Ask::merge(&path, json!({ "spec": { "inputs": { "cpu": 9 } } })).denied(&manager.client, POLICY, &says).await?;
+    Ask::delete(&path).denied(&manager.client, POLICY, &says).await?;
+
+    let join = json!({ "metadata": { "labels": { "nsclass.io/team": name } } });
+    Ask::merge(format!("/api/v1/namespaces/{name}"), join).denied(&manager.client, "namespace-keys", &says).await?;
+    Ok(())
+}

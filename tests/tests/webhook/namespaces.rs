@@ -55,6 +55,9 @@ async fn a29_a_write_gets_warnings_about_the_slips_and_bad_values_that_it_introd
     ensure!(said.lines().count() == 1 && !said.contains("prod"), "{said}");
     assert_eq!(write(key("admins", "devs")).await?, "");
 
+    write(json!({ "labels": { "nsclass.io/home": "blue" }, "annotations": { "nsclass.io/inherited-keys": "var.nsclass.io/admins" } })).await?;
+    says(&write(key("admins", "ops")).await?, &["var.nsclass.io/admins is a copy from the home blue"])?;
+
     let said = write(json!({ "labels": { "nsclass.io/name": stage.name("base") } })).await?;
     says(&said, &[slip, "var.nsclass.io/tier cannot be"])?;
     let said = write(json!({ "labels": { "nsclass.io/name": stage.name("taem") } })).await?;

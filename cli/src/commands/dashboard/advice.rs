@@ -59,6 +59,7 @@ pub(super) fn of_namespaces(
         | Reason::GVKDenied
         | Reason::InvalidManifest
         | Reason::InventoryTooLarge => Some(format!("kubectl edit namespaceclass {class}")),
+        Reason::TeamNotFound => Some("kubectl get namespaceteams".to_owned()),
         Reason::OptingOut => Some(back_to_class),
         Reason::KindNotFound => Some("kubectl get customresourcedefinitions".to_owned()),
         Reason::KindUnreachable => Some("kubectl get apiservices".to_owned()),
@@ -86,7 +87,10 @@ pub(super) fn of_namespaces(
 }
 
 /// The command that gives a namespace another value for an input.
-pub(super) fn of_input(namespace: &str, input: &InputValue) -> String {
+pub(super) fn of_input(namespace: &str, team: Option<&str>, input: &InputValue) -> String {
+    if let Some(team) = team.filter(|_| input.source == InputSource::Team) {
+        return format!("kubectl edit namespaceteam {}", shell(team));
+    }
     let verb = if input.source == InputSource::Label { "label" } else { "annotate" };
     set_key(verb, &[namespace], &format!("{GUARDED_PREFIX}{}=VALUE", input.name))
 }

@@ -12,7 +12,7 @@ use nsclass_reconcile::class::status::NamespaceSummary;
 use nsclass_runtime::sentence;
 use nsclass_shared::{
     api::{ClassStatus, Rollout, conditions, get_condition},
-    class::parse::{OwnRollout, rollout_source},
+    class::parse::{OwnRollout, rollout_source, team::team_of},
     config::Settings,
     names::{CLASS_LABEL, WHEN_ANNOTATION},
     reason::Reason,
@@ -172,6 +172,10 @@ impl Cluster {
 
     pub(super) fn namespace(&self, name: &str) -> Option<&Namespace> {
         self.bindings.by_name.get(name).or_else(|| self.unbound(name))
+    }
+
+    pub(super) fn team_of(&self, namespace: &str) -> Option<&str> {
+        team_of(&self.labelled.by_name.get(namespace)?.labels)
     }
 
     fn unbound(&self, name: &str) -> Option<&Namespace> {

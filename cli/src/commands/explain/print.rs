@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use nsclass_reconcile::namespace::failure_message;
-use nsclass_shared::class::{parse::inputs::InputValue, render::skipped::Skipped};
+use nsclass_shared::class::{
+    parse::inputs::{InputSource, InputValue},
+    render::skipped::Skipped,
+};
 
 use crate::{
     escape::one_line,
@@ -61,6 +64,9 @@ fn summary(explanation: &Explanation, ready_message: Option<&str>, out: &mut Out
     if let Some(class) = class {
         out.line(format!("Class: {class}"))?;
     }
+    if let Some(team) = &explanation.team {
+        out.line(format!("Team: {team}"))?;
+    }
     if let Some((revision, is_earlier)) = revision {
         let remark = match &explanation.class_name {
             Some(class) if *is_earlier => format!(
@@ -91,7 +97,11 @@ fn inputs(explanation: &Explanation, out: &mut Output) -> Result<()> {
         heading("Inputs", out)?;
     }
     for InputValue { name, class, description, value, source, bad, .. } in &explanation.inputs {
-        let mark = if bad.is_none() { out.paint(Style::Good, "ok") } else { out.paint(Style::Bad, "!!") };
+        let mark = match (bad, source) {
+            (Some(_), _) => out.paint(Style::Bad, "!!"),
+            (None, InputSource::Unknown) => out.paint(Style::Warning, "??"),
+            (None, _) => out.paint(Style::Good, "ok"),
+        };
         let value = value.as_ref().map(|value| format!(": {value:?}")).unwrap_or_default();
         let other_class =
             (explanation.class_name.as_ref() != Some(class)).then(|| format!(", for NamespaceClass {class}"));

@@ -16,7 +16,10 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::{ClassSpec, NamespaceClassBinding},
-    class::render::exception,
+    class::{
+        parse::team::{Team, Teams, team_of},
+        render::exception,
+    },
     identity::ObjectIdentity,
     scope::WatchedNamespace,
     text::first_few,
@@ -82,7 +85,12 @@ impl Cluster {
 pub(crate) struct Edit {
     pub(crate) changed: BTreeMap<String, DynamicObject>,
     pub(crate) deleted: Vec<String>,
-    /// The namespaces whose labels or annotations change, as they are afterwards.
+    /// The teams that are new or edited.
+    pub(crate) teams: BTreeMap<String, Team>,
+    pub(crate) deleted_teams: BTreeSet<String>,
+    /// The namespaces whose manifests the change removes.
+    pub(crate) removed_namespaces: BTreeSet<String>,
+    /// The namespaces whose labels, annotations or team change, as they are afterwards.
     pub(crate) namespaces: HashMap<String, WatchedNamespace>,
     /// A namespace and its new class.
     pub(crate) labelled: Option<(String, String)>,
@@ -130,6 +138,24 @@ impl Edit {
         let names = first_few(&lacking, ", ");
         self.deleted.extend(lacking);
         (!names.is_empty()).then(|| format!("not in the files, so planned as deleted: NamespaceClass {names}"))
+    }
+
+    /// Adds the `written` teams that differ from the `stored` ones. An edit of a team acts like an edit of the keys of
+    /// its namespaces, so these count as changed too.
+    pub(crate) fn change_teams(&mut self, written: &Teams, stored: &Teams, namespaces: &[WatchedNamespace]) {
+        let changed = written.iter().filter(|team| stored.get(team.name()) != Some(team));
+        self.teams = changed.map(|team| (team.name().to_owned(), team.clone())).collect();
+        for namespace in namespaces {
+            if team_of(namespace.labels()).is_some_and(|team| self.teams.contains_key(team)) {
+                self.namespaces.entry(namespace.name_any()).or_insert_with(|| namespace.clone());
+            }
+        }
+    }
+
+    /// Deletes the `stored` teams that the files lack.
+    pub(crate) fn prune_teams(&mut self, written: &Teams, stored: &Teams) {
+        self.deleted_teams
+            .extend(stored.iter().map(Team::name).filter(|name| written.get(name).is_none()).map(str::to_owned));
     }
 
     /// The classes that change.

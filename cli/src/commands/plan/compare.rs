@@ -2,7 +2,7 @@
 //!
 //! `namespace` compares one namespace, and `groups` joins the results. `states` compares the guardrails of all
 //! namespaces. `exceptions` compares what the operator leaves alone, and `rivals` what the files have beside a class.
-//! `timing` repeats the comparison for parts of the
+//! `teams` finds what an edit of a team does not reach. `timing` repeats the comparison for parts of the
 //! change, each in the part of the cluster that `reach` finds. The other modules add notes.
 
 mod canaries;
@@ -15,6 +15,7 @@ pub(super) mod reach;
 mod rivals;
 mod states;
 mod steps;
+mod teams;
 pub(super) mod timing;
 
 use std::{
@@ -59,7 +60,9 @@ pub(super) fn in_any_order<'a>(input: &'a Input, files: &Files) -> Result<(Effec
     let (mut effects, next) = compared.map_err(|error| files.locate(error))?;
     effects.wrong_orders = timing::wrong_orders(cluster, edit, environment, existing, &effects, &next);
     timing::on_resume(cluster, edit, environment, existing, &mut effects);
-    effects.rivals = rivals::find(cluster, edit, [&next.with(&cluster.classes), &next]);
+    let now = next.with(&cluster.classes);
+    effects.rivals = rivals::find(cluster, edit, [&now, &next]);
+    effects.teams = teams::find(cluster, edit, [&now, &next]);
     effects.skipped.clone_from(&files.skipped);
     effects.removed_keys.clone_from(removed_keys);
     effects.notes.extend(manifests::warning(removed_keys));
@@ -85,8 +88,8 @@ fn compare_with<'a>(
     existing: &ExistingObjects,
 ) -> Result<(Effects, Classes<'a>)> {
     let changed = edit.apply(&cluster.classes, environment)?;
-    let meanwhile = now.just_changed_to(&changed);
-    let next = now.changed_to(&changed);
+    let meanwhile = now.just_changed_to(&changed, &edit.teams);
+    let next = now.changed_to(&changed, &edit.teams);
     validate(cluster, edit, &next)?;
 
     let compare_part = |namespaces: &[WatchedNamespace]| {

@@ -60,6 +60,7 @@ pub(crate) struct Effects {
     /// What exceptions do to the change.
     pub(crate) exceptions: ExceptionFindings,
     pub(crate) rivals: Vec<Rival>,
+    pub(crate) teams: TeamFindings,
     /// What else the comparison has to say.
     pub(crate) notes: Vec<String>,
 }
@@ -89,6 +90,18 @@ pub(crate) struct Rival {
     pub(crate) words: String,
     /// Whether the change makes the two differ.
     pub(crate) is_new: bool,
+}
+
+/// Sentences about teams.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TeamFindings {
+    pub(crate) notes: Vec<String>,
+    /// Own keys that keep what an edit of a team removes.
+    pub(crate) kept_access: Vec<String>,
+    /// Deleted teams that namespaces still name.
+    pub(crate) blocked: Vec<String>,
+    /// Changed namespaces whose team the plan lacks.
+    pub(crate) unknown: Vec<String>,
 }
 
 /// How many objects are taken over in how many namespaces, and how many of their fields change.

@@ -6,8 +6,8 @@ use crate::guardrails::object::Topic;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(crate) enum FailOn {
-    /// An object cannot be applied, a class can reach it before its new exception does, or the operator would undo the
-    /// apply of its manifest
+    /// An object cannot be applied, a class can reach it before its new exception does, the operator would undo the
+    /// apply of its manifest, or a team is deleted that a namespace still names
     Blocked,
     /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, --check
     /// finds that an object is deleted and created again, a namespace loses its Pod Security level, a subject loses a
@@ -21,7 +21,7 @@ pub(crate) enum FailOn {
     /// namespace
     Network,
     /// An existing namespace loses allowed traffic, a role, a permission, a limit, the isolation of pods or a level of
-    /// Pod Security, or isolated pods are opened to everybody; also if that lasts only for a while. Or an exception keeps access
+    /// Pod Security, or isolated pods are opened to everybody; also if that lasts only for a while. Or an exception or an own key keeps access
     /// that the change takes away
     Losses,
 }
@@ -63,7 +63,7 @@ pub(crate) enum Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Found {
     BlockedItem,
-    /// Access that an exception keeps.
+    /// Access that an exception or an own key keeps.
     KeptAccess,
     /// Traffic that a policy expects is cut.
     Cut,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use clap::ValueEnum;
 use nsclass_shared::{
     names::POD_SECURITY_LABEL,
     text::{counted, first_few},
@@ -9,7 +10,7 @@ use nsclass_shared::{
 
 use super::{
     details::Details,
-    effects::{Effects, Group, Rival},
+    effects::{Effects, Group, Rival, TeamFindings},
     entry::{Entry, FailOn, Found},
     findings::{access::Direction, network},
     summary,
@@ -25,12 +26,23 @@ pub(super) fn entries(effects: &Effects, details: &Details) -> Vec<Entry> {
         entries.push(Entry::note(if *is_new { format!("blocked: {words}") } else { words.clone() }));
     }
     entries.extend(removals(effects));
+    entries.extend(of_teams(&effects.teams));
 
     let workloads = details.workloads.iter().map(|finding| format!("{}: {}", finding.namespace, finding.message));
     entries.extend(all_of(Found::Other, FailOn::Workloads, workloads));
     entries.extend(details.network.iter().filter_map(|finding| traffic(finding, effects.from_files.is_some())));
     entries.extend(all_of(Found::Other, FailOn::Losses, losses(effects)));
     entries.extend(all_of(Found::KeptAccess, FailOn::Losses, effects.exceptions.losses()));
+    entries
+}
+
+fn of_teams(TeamFindings { notes, kept_access, blocked, unknown }: &TeamFindings) -> Vec<Entry> {
+    let mut entries: Vec<Entry> = all_of(Found::Other, FailOn::Blocked, blocked.clone()).collect();
+    entries.extend(all_of(Found::KeptAccess, FailOn::Losses, kept_access.clone()));
+    entries.extend(unknown.iter().map(|words| Entry::not_checked(FailOn::value_variants(), words.clone())));
+
+    let blocked = blocked.iter().map(|words| format!("blocked: {words}"));
+    entries.extend(blocked.chain(kept_access.iter().chain(notes).cloned()).map(Entry::note));
     entries
 }
 

@@ -12,7 +12,7 @@ use crate::{
     alike::{MAX_VALUES, places, rarest_first},
     commands::plan::findings::{
         access::{Access, Direction, LeftBehind, Orphan, Shift},
-        effect::{Action, Change, NAMESPACES, WrongOrder},
+        effect::{Action, Change, NAMESPACES, TEAMS, WrongOrder},
         protection::PermissionShift,
     },
     guardrails::grant::Grant,
@@ -239,13 +239,14 @@ pub(crate) fn wrong_order(effects: &Effects, order: &WrongOrder) -> String {
     let WrongOrder { part, deleted, after, objects, access, .. } = order;
     let is_circular =
         effects.wrong_orders.iter().any(|other| after.contains(&other.part) && other.after.contains(part));
-    let remedy = if is_circular && part != NAMESPACES {
+    let is_class = ![NAMESPACES, TEAMS].contains(&part.as_str());
+    let remedy = if is_circular && is_class {
         format!("Run nsclass suspend {part}, apply all, then resume it")
     } else {
         format!("First apply {}, in a change of its own", after.join(", then "))
     };
 
-    let part = if part == NAMESPACES { format!("{part} are") } else { format!("NamespaceClass {part} is") };
+    let part = if is_class { format!("NamespaceClass {part} is") } else { format!("{part} are") };
     let done = if *deleted { "deleted" } else { "applied" };
     let lost = objects.iter().cloned().chain(access.iter().map(role_of));
     format!("{}, if {part} {done} first. {remedy}", first_few(lost, ", "))

@@ -44,6 +44,7 @@ pub(super) fn environment() -> Environment {
     };
     Environment {
         roles: KnownRoles::default(),
+        teams: std::sync::Arc::default(),
         settings: Config::default().settings().unwrap(),
         kinds: Box::new(kinds),
         sources: Sources::new(),

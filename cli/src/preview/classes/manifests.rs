@@ -28,7 +28,6 @@ use nsclass_shared::{
 use serde_json::Value;
 
 use super::{Classes, class_of};
-use crate::preview::keys::variables;
 
 /// Stands for the name of a namespace. It is short, and valid wherever a real name is.
 const ANY_NAME: &str = "zz9zz";
@@ -137,9 +136,8 @@ impl Classes<'_> {
     pub(crate) fn lacking_keys(&self, version: &Version, namespace: &WatchedNamespace) -> Vec<String> {
         let Some(class) = version.class() else { return Vec::new() };
         let target = Target::of(namespace, None);
-        let variables = variables(namespace, class);
-        let withheld =
-            version.rendered(target, &self.environment.lookups(namespace), &self.environment.settings).withheld;
+        let variables = self.variables(namespace, class);
+        let withheld = version.rendered(target, &self.lookups(namespace), &self.environment.settings).withheld;
         let items =
             class.items().iter().filter(|item| withheld.iter().any(|withheld| withheld.item == *item.item_ref()));
         items.flat_map(|item| item.lacking_keys(&variables)).collect()
@@ -180,13 +178,14 @@ impl Classes<'_> {
         let (Version::Whole(facts, class) | Version::Guardrails(facts, class, _)) = version else {
             return Arc::default();
         };
-        let variables = Variables::live(name, uid, namespace.labels(), namespace.annotations(), class.name());
+        let variables = Variables::live(name, uid, namespace.labels(), namespace.annotations(), class.name())
+            .with_teams(&self.teams);
         let key = (name.to_owned(), class.name().to_owned(), facts.revision, class.values(&variables));
         if let Some(known) = lock(&self.general).get(&key) {
             return known.clone();
         }
         let any = Target { name, uid, ..Target::of(namespace, None) };
-        let state = version.state(any, &self.environment.lookups(namespace), &self.environment.settings, None);
+        let state = version.state(any, &self.lookups(namespace), &self.environment.settings, None);
         let ClassState::Accepted(_, rendering) = state else { return Arc::default() };
         let own = General::new(rendering.namespace_metadata.manifest(name).into());
         let own = (ObjectIdentity::of_namespace(name), own);
@@ -213,7 +212,7 @@ impl Classes<'_> {
         binding: Option<&NamespaceClassBinding>,
     ) -> BTreeMap<ObjectIdentity, Arc<Value>> {
         let target = Target::of(namespace, binding);
-        let lookups = self.environment.lookups(namespace);
+        let lookups = self.lookups(namespace);
         let ClassState::Accepted(_, rendering) = version.state(target, &lookups, &self.environment.settings, None)
         else {
             return BTreeMap::new();
@@ -230,7 +229,7 @@ impl Classes<'_> {
         binding: &NamespaceClassBinding,
     ) -> BTreeMap<ObjectIdentity, Arc<Value>> {
         let settings = &self.environment.settings;
-        let lookups = self.environment.lookups(namespace);
+        let lookups = self.lookups(namespace);
         let Ok(Some(class)) = last_applied(&self.catalog, &self.history(), settings, binding) else {
             return BTreeMap::new();
         };
@@ -261,7 +260,7 @@ impl Classes<'_> {
         object: &ObjectIdentity,
     ) -> Option<&'v CompiledItem<'v>> {
         let class = version.class()?;
-        class.item_for(object, &variables(namespace, class), &self.environment.settings.guarded)
+        class.item_for(object, &self.variables(namespace, class), &self.environment.settings.guarded)
     }
 
     /// Whether the class of a [labelled](Self::labelled) namespace can take this object over if it exists.
@@ -307,11 +306,8 @@ impl Classes<'_> {
         version: &'v Version,
         namespace: &WatchedNamespace,
     ) -> Vec<(RenderedObject, &'v CompiledItem<'static>)> {
-        let rendered = version.rendered(
-            Target::of(namespace, None),
-            &self.environment.lookups(namespace),
-            &self.environment.settings,
-        );
+        let rendered =
+            version.rendered(Target::of(namespace, None), &self.lookups(namespace), &self.environment.settings);
         let find = |rendered: RenderedObject| {
             let item = version.class()?.items().iter().find(|item| *item.item_ref() == rendered.item)?;
             Some((rendered, item))

@@ -66,7 +66,7 @@ pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) 
         return Amounts::new();
     };
 
-    let mut cost = smallest_limits(&latest_class, namespace, &settings.guarded);
+    let mut cost = smallest_limits(&latest_class, namespace, rules);
     if home.revisions.is_empty() {
         return cost;
     }
@@ -79,7 +79,7 @@ pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) 
     let Ok(due_version) = Version::of(catalog, &history, settings, name, Target::of(namespace, binding));
 
     for class in applied_class.as_deref().into_iter().chain(due_version.class()) {
-        let limits = smallest_limits(class, namespace, &settings.guarded);
+        let limits = smallest_limits(class, namespace, rules);
         cost.retain(|resource, _| limits.contains_key(resource));
         for (resource, most) in &mut cost {
             *most = limits[resource].max(*most);
@@ -89,9 +89,11 @@ pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) 
 }
 
 /// The smallest limits in the quotas that a class gives a namespace. Only quotas count that a tenant cannot get around.
-fn smallest_limits(class: &CompiledClass<'_>, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Amounts {
+fn smallest_limits(class: &CompiledClass<'_>, namespace: &WatchedNamespace, rules: Rules<'_>) -> Amounts {
+    let guarded = &rules.settings.guarded;
     let name = namespace.name_any();
-    let variables = Variables::live(&name, "", namespace.labels(), namespace.annotations(), class.name());
+    let variables =
+        Variables::live(&name, "", namespace.labels(), namespace.annotations(), class.name()).with_teams(rules.teams);
     let rendered = class.render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, guarded);
 
     let mut cost = Amounts::new();

@@ -2,7 +2,8 @@
 //!
 //! - A *home* is a namespace in which a team may claim further namespaces. An admin allows that with a label under
 //!   `claims.nsclass.io/`. A *former home* has lost all these labels.
-//! - *Guarded keys* are the labels and annotations that only trusted users can set. They are copied from the home.
+//! - *Guarded keys* are the labels and annotations that only trusted users can set. They are copied from the home, and
+//!   so is the label of its team.
 //!
 //! The annotation `nsclass.io/inherited-keys` of the claimed namespace records the copies. Its entries are separated by
 //! commas:
@@ -22,8 +23,14 @@ use kube::{
 };
 use nsclass_shared::{
     api::{Assessment, NamespaceClaim},
-    class::{parse::list, render::keys::LAGGING_MARK},
-    names::{CLAIMS_PREFIX, CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL},
+    class::{
+        parse::list,
+        render::keys::{LAGGING_MARK, inherited_keys},
+    },
+    names::{
+        CLAIMS_PREFIX, CLASS_LABEL, FIELD_MANAGER, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION,
+        NAMESPACE_NAME_LABEL, TEAM_LABEL,
+    },
     scope::{HomeState, Verdict, WatchedNamespace},
     suspension::is_suspended,
 };
@@ -80,7 +87,7 @@ pub(super) fn inherit(namespace: &mut WatchedNamespace, home: &WatchedNamespace,
 }
 
 /// The keys whose values a former home cannot take away: those of inputs that decide which parts of the class apply,
-/// and those of numbers, quantities and booleans. Without such a value, the namespace could lose a guardrail or get
+/// those of numbers, quantities and booleans, and the label of the team. Without such a value, the namespace could lose a guardrail or get
 /// another grant.
 fn frozen_keys(namespace: &WatchedNamespace, rules: Rules<'_>) -> BTreeSet<String> {
     let specs = class_of(namespace).map(|class| rules.catalog.specs(class)).unwrap_or_default();
@@ -91,7 +98,7 @@ fn frozen_keys(namespace: &WatchedNamespace, rules: Rules<'_>) -> BTreeSet<Strin
     let typed_inputs =
         inputs.filter(|(_, input)| input["type"].as_str().is_some_and(|kind| !["string", "list"].contains(&kind)));
     let typed_keys = typed_inputs.map(|(name, _)| format!("{GUARDED_PREFIX}{name}"));
-    class.iter().flat_map(|class| class.deciding_keys()).chain(typed_keys).collect()
+    class.iter().flat_map(|class| class.deciding_keys()).chain(typed_keys).chain([TEAM_LABEL.to_owned()]).collect()
 }
 
 /// Adds a `withdrawn:` entry for each key in which the namespace does not follow its former home. The binding then
@@ -187,7 +194,7 @@ fn copy_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace, rules: R
     // Listing one of these as guarded must not give a namespace the name, the class or the limits of its home.
     let is_own =
         |key: &str| key == NAMESPACE_NAME_LABEL || key.starts_with("nsclass.io/") || key.starts_with(CLAIMS_PREFIX);
-    let is_passed_on = |key: &str| rules.settings.guarded.contains(key) && !is_own(key);
+    let is_passed_on = |key: &str| key == TEAM_LABEL || (rules.settings.guarded.contains(key) && !is_own(key));
 
     let inherited = namespace.annotations_mut().remove(INHERITED_ANNOTATION).unwrap_or_default();
     let inherited: BTreeSet<&str> = inherited.split(',').collect();
@@ -297,6 +304,19 @@ pub(super) fn upkeep(
     let metadata =
         json!({ "resourceVersion": namespace.resource_version(), "labels": labels, "annotations": annotations });
     Some(Write::Patch(json!({ "metadata": metadata })))
+}
+
+/// The copied keys that somebody else has changed or removed, and that a merge patch of the namespace sets back.
+pub fn undone_keys<'n>(namespace: &'n WatchedNamespace, patch: &Value) -> Vec<&'n str> {
+    let ours = namespace.managed_fields().iter().filter(|entry| entry.manager.as_deref() == Some(FIELD_MANAGER));
+    let ours: Vec<&Value> = ours.filter_map(|entry| Some(&entry.fields_v1.as_ref()?.0["f:metadata"])).collect();
+    let is_undone = |key: &str, place: &str| {
+        let is_ours = ours.iter().any(|fields| fields[format!("f:{place}")][format!("f:{key}")].is_object());
+        patch["metadata"][place][key].is_string() && !is_ours
+    };
+    inherited_keys(namespace.annotations())
+        .filter(|key| is_undone(key, "labels") || is_undone(key, "annotations"))
+        .collect()
 }
 
 /// The entries that differ, with null for those that are gone.

@@ -36,7 +36,12 @@ fn decide(home: &Home, spec: &Value, config: &str, hours: i64) -> Decision {
     let settings = &Config::parse(config).unwrap().settings().unwrap();
     let class = DynamicObject::new("std", &ApiResource::erase::<NamespaceClass>(&())).data(json!({ "spec": spec }));
     let catalog = &ClassSnapshot::new([class], settings, &scope, "");
-    home.decide(Rules { catalog, settings, now: Timestamp::from_second(hours * 3600).unwrap() })
+    home.decide(Rules {
+        catalog,
+        settings,
+        teams: &nsclass_shared::class::parse::team::Teams::default(),
+        now: Timestamp::from_second(hours * 3600).unwrap(),
+    })
 }
 
 fn class() -> Value {

@@ -12,7 +12,7 @@ use nsclass_reconcile::{
 use nsclass_runtime::{Scopes, ServedKinds};
 use nsclass_shared::{
     api::Revision,
-    class::parse::{CompiledClass, CompiledItem, copy::Sources},
+    class::parse::{CompiledClass, CompiledItem, copy::Sources, team::Teams},
     config::Settings,
 };
 
@@ -32,9 +32,9 @@ pub(crate) struct LookedUp {
 }
 
 impl LookedUp {
-    pub(crate) fn lookups(&self) -> Lookups<'_> {
+    pub(crate) fn lookups<'a>(&'a self, teams: &'a Teams) -> Lookups<'a> {
         let Self { kinds, sources, annotations, definition_is_going, .. } = self;
-        Lookups { kinds, sources, annotations, definition_is_going: *definition_is_going }
+        Lookups { kinds, sources, annotations, teams, definition_is_going: *definition_is_going }
     }
 }
 

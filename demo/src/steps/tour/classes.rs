@@ -6,6 +6,7 @@ use crate::{demo::Demo, shell::Shell};
 
 const README: &str = include_str!("../../../../README.md");
 const OBJECTS: &str = "kubectl get networkpolicy,configmap,quota -n checkout -l nsclass.io/managed -o name";
+const ABOUT: &str = "kubectl get configmap about -n checkout -o jsonpath={.data}";
 const PRODUCTION: &str = "\
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
@@ -18,6 +19,12 @@ spec:
       metadata:
         name: compute
       spec: { hard: { requests.cpu: '8' } }
+";
+const TEAM: &str = "\
+apiVersion: nsclass.io/v1alpha1
+kind: NamespaceTeam
+metadata: { name: shop }
+spec: { inputs: { owner: shop-devs } }
 ";
 /// A pod that uses most of the quota of its namespace.
 const POD: &str = "\
@@ -34,7 +41,12 @@ pub(super) async fn fill(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     shell.run("kubectl create namespace checkout").await?;
     shell.show("cat class.yaml && kubectl apply -f class.yaml").await?;
     shell.show("kubectl label namespace checkout nsclass.io/name=team-standard").await?;
-    shell.check("the namespace has both objects", OBJECTS, &["default-deny", "about"]).await
+    shell.check("the namespace has both objects", OBJECTS, &["default-deny", "about"]).await?;
+
+    shell.write("team.yaml", TEAM)?;
+    shell.show("cat team.yaml && kubectl apply -f team.yaml").await?;
+    shell.show("kubectl label namespace checkout nsclass.io/team=shop").await?;
+    shell.check("the input has the value of its team", ABOUT, &[r#""owner":"shop-devs""#]).await
 }
 
 pub(super) async fn guard(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
@@ -43,12 +55,11 @@ pub(super) async fn guard(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     shell.until("tess is an admin", "kubectl auth can-i delete networkpolicy -n checkout --as tess").await?;
     let delete = "kubectl delete networkpolicy default-deny -n checkout --as tess";
     shell.check("the network policy is locked", delete, &["denied request", "team-standard"]).await?;
-    shell.show(r#"kubectl patch configmap about -n checkout --as tess -p '{"data": {"team": "mine"}}'"#).await?;
-    let read = "kubectl get configmap about -n checkout -o jsonpath={.data}";
-    shell.check("the ConfigMap is repaired", read, &[r#""team":"none""#]).await?;
+    shell.show(r#"kubectl patch configmap about -n checkout --as tess -p '{"data": {"owner": "tess"}}'"#).await?;
+    shell.check("the ConfigMap is repaired", ABOUT, &[r#""owner":"shop-devs""#]).await?;
     // A dry run can be repeated if the API server drops a late warning.
-    let typo = "kubectl annotate namespace checkout var.nsclass.io/taem=shop --dry-run=server";
-    shell.check("a typo gets a warning", typo, &["did you mean var.nsclass.io/team?"]).await?;
+    let typo = "kubectl annotate namespace checkout var.nsclass.io/onwer=shop --dry-run=server";
+    shell.check("a typo gets a warning", typo, &["did you mean var.nsclass.io/owner?"]).await?;
 
     let row = "checkout team-standard ready limited open none unset";
     shell.check("the audit shows which guardrails are missing", "nsclass audit checkout", &[row]).await
@@ -58,7 +69,7 @@ pub(super) async fn switch(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     demo.screen.step("Another class replaces them", "The class production has a quota of 8 CPUs, and nothing else.");
     shell.write("production.yaml", PRODUCTION)?;
     shell.run("kubectl apply -f production.yaml").await?;
-    shell.show("kubectl label namespace checkout nsclass.io/name=production --overwrite").await?;
+    shell.show("kubectl label namespace checkout nsclass.io/name=production nsclass.io/team- --overwrite").await?;
     shell.until("the old objects are gone", &format!("test \"$({OBJECTS})\" = resourcequota/compute")).await?;
     let words = ["Class: production", "Ready: True", "ok ResourceQuota compute"];
     shell.check("only the quota is left", "nsclass explain checkout", &words).await

@@ -2,6 +2,8 @@
 # A NamespaceClassBinding records what the operator applied in a namespace, and decides what it deletes. Only users with
 # the verb `manage` on a binding can create, edit or delete it. Updates that change neither spec nor status are allowed,
 # for garbage collection and tools that add labels. namespace-keys.yaml shows how to grant the verb.
+#
+# A NamespaceTeam gives values to any number of namespaces, so writing one needs the verb on all bindings.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -13,7 +15,7 @@ spec:
     - apiGroups: [nsclass.io]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE, DELETE]
-      resources: [namespaceclassbindings, namespaceclassbindings/*]
+      resources: [namespaceclassbindings, namespaceclassbindings/*, namespaceteams]
   matchConditions:
   # The operator has the verb on all bindings, so its writes are decided here, which is much cheaper.
   - name: the-record-changes
@@ -24,6 +26,10 @@ spec:
   - name: binding
     expression: "object == null ? oldObject.metadata.name : object.metadata.name"
   validations:
+  - expression: request.resource.resource != 'namespaceteams'
+    reason: Forbidden
+    messageExpression: >-
+      'user "' + request.userInfo.username + '" needs the verb manage on all NamespaceClassBindings to write a NamespaceTeam; ask a cluster admin'
   - expression: authorizer.group('nsclass.io').resource('namespaceclassbindings').name(variables.binding).check('manage').allowed()
     reason: Forbidden
     messageExpression: >-

@@ -2,6 +2,7 @@
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclasses], verbs: [list, watch, patch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclasses/status], verbs: [patch] }
+- { apiGroups: [nsclass.io], resources: [namespaceteams], verbs: [get, list, watch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclassbindings], verbs: [get, list, watch, create, update, delete, manage] }
 - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list, watch] }
 - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list, watch] }

@@ -8,7 +8,7 @@ of it and keeps it so (admission.md A24). Else it is the configuration, whole, s
 {{- $warnings := "namespaces.nsclass.io" -}}
 {{- range $configuration.webhooks -}}
 {{- if ne .name $warnings -}}
-{{- $_ := set . "failurePolicy" $webhook.failurePolicy -}}
+{{- if eq .failurePolicy "Fail" }}{{ $_ := set . "failurePolicy" $webhook.failurePolicy }}{{ end -}}
 {{- $_ := set . "timeoutSeconds" $webhook.timeoutSeconds -}}
 {{- else if not $webhook.namespaceWarnings -}}
 {{- $_ := set $configuration "webhooks" (without $configuration.webhooks .) -}}

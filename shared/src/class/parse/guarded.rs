@@ -6,7 +6,7 @@ use thiserror::Error;
 
 use crate::{
     class::parse::template::Variable,
-    names::{GUARDED_PREFIX, HOME_LABEL, NAMESPACE_NAME_LABEL},
+    names::{GUARDED_PREFIX, HOME_LABEL, NAMESPACE_NAME_LABEL, TEAM_LABEL},
     text::excerpt,
     validity::is_qualified_name,
 };
@@ -68,16 +68,18 @@ impl GuardedKeys {
 
     /// Whether a grant, such as a role binding, may use this variable.
     ///
-    /// C19 allows only guarded keys and three names: those of the namespace, its class, and its home (the namespace
-    /// that claimed it). Tenants cannot set the UID either, but it is not on that list.
+    /// C19 allows only guarded keys, the values of teams, and four names: those of the namespace, its class, its team
+    /// and its home (the namespace that claimed it). Tenants cannot set the UID either, but it is not on that list.
     ///
     /// `.Item` is the current value of a `for-each` list. It is trusted because `trust.rs` refuses a list that comes
     /// from an unguarded key.
     pub fn trusts(&self, variable: &Variable) -> bool {
         match variable {
-            Variable::NamespaceName | Variable::ClassName | Variable::Item => true,
+            Variable::NamespaceName | Variable::ClassName | Variable::Item | Variable::TeamValue(_) => true,
             Variable::NamespaceUid => false,
-            Variable::NamespaceLabel(key) => key == NAMESPACE_NAME_LABEL || key == HOME_LABEL || self.contains(key),
+            Variable::NamespaceLabel(key) => {
+                [NAMESPACE_NAME_LABEL, HOME_LABEL, TEAM_LABEL].contains(&key.as_str()) || self.contains(key)
+            }
             Variable::NamespaceAnnotation(key) => self.contains(key),
         }
     }

@@ -1,7 +1,7 @@
 //! Checks the keys of a namespace against the inputs that its class declares (class.md C120, C121).
 //!
 //! An *input* is a typed parameter in `spec.inputs`. A namespace sets the input `size` with the annotation or label
-//! `var.nsclass.io/size`. A *bad value* has the wrong type, is not in the `enum`, is required but missing, or differs
+//! `var.nsclass.io/size`, or gets it from its team. A *bad value* has the wrong type, is not in the `enum`, is required but missing, or differs
 //! between the label and the annotation.
 
 mod declare;
@@ -11,6 +11,7 @@ use std::{cell::LazyCell, fmt, sync::Arc};
 use super::{
     CompiledClass, list,
     secret_values::SecretValues,
+    team::{Absence, TeamValue},
     template::{Cast, Input},
     variables::Variables,
 };
@@ -46,17 +47,19 @@ pub struct BadValue {
     pub problem: String,
     /// What is allowed.
     pub remedy: String,
+    /// Where the value is from.
+    pub source: InputSource,
 }
 
 impl BadValue {
+    /// The reason of the condition `Ready`.
+    pub fn reason(&self) -> Reason {
+        if self.source == InputSource::Unknown { Reason::TeamNotFound } else { Reason::RenderFailed }
+    }
+
     /// The same as an error of the class for this namespace.
     pub fn finding(&self) -> Finding {
-        Finding::of_class(
-            Reason::RenderFailed,
-            &FieldPath::of(["spec", "inputs", &self.name]),
-            &self.problem,
-            &self.remedy,
-        )
+        Finding::of_class(self.reason(), &FieldPath::of(["spec", "inputs", &self.name]), &self.problem, &self.remedy)
     }
 }
 
@@ -90,6 +93,10 @@ pub enum InputSource {
     Annotation,
     /// The label of the namespace.
     Label,
+    /// The team of the namespace.
+    Team,
+    /// That team is missing, or cannot be read.
+    Unknown,
     /// The class.
     Default,
     /// It has no value.
@@ -101,6 +108,8 @@ impl fmt::Display for InputSource {
         f.write_str(match self {
             Self::Annotation => "annotation",
             Self::Label => "label",
+            Self::Team => "team",
+            Self::Unknown => "unknown",
             Self::Default => "default",
             Self::Unset => "unset",
         })
@@ -113,13 +122,18 @@ impl CompiledClass<'_> {
         !self.inputs.is_empty()
     }
 
+    /// The type of an input, if it reads one with this name.
+    pub fn input_type(&self, name: &str) -> Option<InputType> {
+        self.inputs.iter().find(|used| used.input.name == name).map(|used| used.input.kind)
+    }
+
     /// The inputs that it reads, as they are in a namespace.
     pub fn input_values(&self, variables: &Variables<'_>) -> Vec<InputValue> {
         let value = |UsedInput { class, input, description }: &UsedInput| InputValue {
             name: input.name.clone(),
             class: class.clone(),
             description: description.clone(),
-            value: variables.input(input).map(String::from),
+            value: variables.input(input).map(String::from).filter(|_| !input.is_unknown(variables)),
             source: input.source(variables),
             bad: input.check(variables),
         };
@@ -160,8 +174,9 @@ pub(in crate::class) fn bad_values<'i>(
     variables: &Variables<'_>,
 ) -> Vec<BadValue> {
     let mut all: Vec<_> = inputs.into_iter().filter_map(|input| input.check(variables)).collect();
-    all.sort_by(|a, b| a.name.cmp(&b.name));
-    all.dedup();
+    // A missing team is named first, and once.
+    all.sort_by_cached_key(|bad| (bad.source != InputSource::Unknown, bad.name.clone()));
+    all.dedup_by(|one, other| one.to_string() == other.to_string());
     all
 }
 
@@ -182,8 +197,18 @@ impl Input {
             && (self.kind != InputType::List || variables.input(self).is_some_and(|text| !self.allows(&text)))
     }
 
+    /// Whether its value is that of a missing team.
+    pub(in crate::class) fn is_unknown(&self, variables: &Variables<'_>) -> bool {
+        self.missing_team(variables).is_some()
+    }
+
+    fn missing_team<'v>(&self, variables: &Variables<'v>) -> Option<(&'v str, Absence)> {
+        let [.., of_team] = &self.keys;
+        variables.missing_team(of_team)
+    }
+
     pub(in crate::class) fn is_missing(&self, variables: &Variables<'_>) -> bool {
-        self.check(variables).is_some() && variables.keys_of(self) == [None, None]
+        self.check(variables).is_some() && variables.keys_of(self) == [None; 3]
     }
 
     /// Whether a condition that reads this input is undecided. A required list that is missing does not count as empty
@@ -203,14 +228,36 @@ impl Input {
             return None;
         }
 
+        let (problem, remedy) = self.problem_of_team(variables).or_else(|| self.problem_of_keys(variables))?;
+        Some(BadValue { name: self.name.clone(), problem, remedy, source: self.source(variables) })
+    }
+
+    fn problem_of_team(&self, variables: &Variables<'_>) -> Option<(String, String)> {
+        if let Some((team, absence)) = self.missing_team(variables) {
+            return Some((format!("NamespaceTeam {team} {}", absence.words()), absence.remedy().to_owned()));
+        }
+        let (team, value) = variables.team_value(self)?;
         let write = || format!("write {}", self.allowed());
-        let (problem, remedy) = match variables.keys_of(self) {
-            [None, None] if self.is_required => {
+        let (problem, remedy) = match value {
+            TeamValue::Unusable(problem, remedy) => ((*problem).to_owned(), (*remedy).to_owned()),
+            TeamValue::List(_) if self.kind != InputType::List => ("cannot be a list".to_owned(), write()),
+            TeamValue::Text(text) if !self.allows(text) || !self.is_set_by(text) => {
+                (format!("cannot be {}", excerpt(text)), write())
+            }
+            TeamValue::Text(_) | TeamValue::List(_) => return None,
+        };
+        Some((format!("{} of NamespaceTeam {team} {problem}", self.name), remedy))
+    }
+
+    fn problem_of_keys(&self, variables: &Variables<'_>) -> Option<(String, String)> {
+        let write = || format!("write {}", self.allowed());
+        Some(match variables.keys_of(self) {
+            [None, None, None] if self.is_required => {
                 let has_key = self.keys.iter().any(|key| variables.get(key).is_some());
                 let state = if has_key { "empty" } else { "not set" };
                 (format!("{} is required, but {state}", self.key()), write())
             }
-            [Some(annotation), Some(label)] if annotation != label => (
+            [Some(annotation), Some(label), _] if annotation != label => (
                 format!(
                     "{} is {} as a label, but {} as an annotation",
                     self.key(),
@@ -224,18 +271,19 @@ impl Input {
                 }
                 .to_owned(),
             ),
-            [Some(text), _] | [_, Some(text)] if !self.allows(text) => {
+            [Some(text), ..] | [_, Some(text), _] if !self.allows(text) => {
                 (format!("the {} {} cannot be {}", self.source(variables), self.key(), excerpt(text)), write())
             }
             _ => return None,
-        };
-        Some(BadValue { name: self.name.clone(), problem, remedy })
+        })
     }
 
     fn source(&self, variables: &Variables<'_>) -> InputSource {
         match variables.keys_of(self) {
-            [Some(_), _] => InputSource::Annotation,
-            [_, Some(_)] => InputSource::Label,
+            [Some(_), ..] => InputSource::Annotation,
+            [_, Some(_), _] => InputSource::Label,
+            _ if self.is_unknown(variables) => InputSource::Unknown,
+            _ if variables.team_value(self).is_some() => InputSource::Team,
             _ if self.default.is_some() => InputSource::Default,
             _ => InputSource::Unset,
         }

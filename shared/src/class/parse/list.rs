@@ -129,6 +129,7 @@ impl List {
         let is_strict = operand.input().is_some() && !variables.are_recorded();
         let mut all = if is_strict { split_input(&text) } else { split(text.trim()) }.ok_or_else(|| match operand {
             Operand::Text(_) => "the default is not a JSON array of strings".to_owned(),
+            Operand::Input(input) if input.is_unknown(variables) => format!("{operand} is unknown without the team"),
             _ => format!("{operand} is not a JSON array of strings"),
         })?;
         let mut seen = BTreeSet::from([String::new()]);

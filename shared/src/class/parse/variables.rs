@@ -2,7 +2,10 @@
 
 use std::{borrow::Cow, collections::BTreeMap};
 
-use crate::class::parse::template::{Input, Variable};
+use super::{
+    team::{Absence, Team, TeamValue, Teams, UNKNOWN, team_of},
+    template::{Input, Variable},
+};
 
 /// The values of variables for one namespace.
 #[derive(Debug, Clone, Copy)]
@@ -13,6 +16,15 @@ pub struct Variables<'a> {
     element: Option<&'a str>,
     metadata: Metadata<'a>,
     lacks_home: bool,
+    team: Membership<'a>,
+}
+
+/// The team of a namespace, with the name in its label.
+#[derive(Debug, Clone, Copy)]
+enum Membership<'a> {
+    None,
+    Missing(&'a str, Absence),
+    Of(&'a Team),
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -22,7 +34,7 @@ enum Metadata<'a> {
 }
 
 impl<'a> Variables<'a> {
-    /// The current values of the namespace.
+    /// The current values of the namespace. Its team is missing until [`Self::with_teams`] gives it.
     pub fn live(
         namespace: &'a str,
         uid: &'a str,
@@ -37,13 +49,22 @@ impl<'a> Variables<'a> {
             element: None,
             metadata: Metadata::Live { labels, annotations },
             lacks_home: false,
+            team: team_of(labels).map_or(Membership::None, |name| Membership::Missing(name, Absence::default())),
         }
     }
 
     /// The values that an earlier rendering recorded (class.md C50), without later changes by a tenant. Name and UID of
     /// a namespace never change, so they are not recorded.
     pub fn recorded(namespace: &'a str, uid: &'a str, values: &'a BTreeMap<String, String>, class: &'a str) -> Self {
-        Self { namespace, uid, class, element: None, metadata: Metadata::Recorded(values), lacks_home: false }
+        Self {
+            namespace,
+            uid,
+            class,
+            element: None,
+            metadata: Metadata::Recorded(values),
+            lacks_home: false,
+            team: Membership::None,
+        }
     }
 
     /// The value of a variable, or nothing if the namespace does not have the label or annotation.
@@ -55,11 +76,45 @@ impl<'a> Variables<'a> {
             (Variable::ClassName, _) => return Some(self.class),
             (Variable::NamespaceLabel(key), Metadata::Live { labels, .. }) => labels.get(key),
             (Variable::NamespaceAnnotation(key), Metadata::Live { annotations, .. }) => annotations.get(key),
-            (Variable::NamespaceLabel(_) | Variable::NamespaceAnnotation(_), Metadata::Recorded(values)) => {
-                values.get(&variable.to_string())
+            (Variable::TeamValue(key), Metadata::Live { .. }) => {
+                return match self.team_for(key) {
+                    Membership::None => None,
+                    Membership::Missing(..) => Some(UNKNOWN),
+                    Membership::Of(team) => team.value(key).map(TeamValue::text),
+                };
             }
+            (_, Metadata::Recorded(values)) => values.get(&variable.to_string()),
         };
         value.map(String::as_str)
+    }
+
+    /// The values with those of its team, if that is among these.
+    #[must_use]
+    pub fn with_teams(self, teams: &'a Teams) -> Self {
+        let Membership::Missing(name, _) = self.team else { return self };
+        Self { team: teams.get(name).map_or(Membership::Missing(name, teams.absence), Membership::Of), ..self }
+    }
+
+    /// The team, unless the namespace has this key itself.
+    fn team_for(&self, key: &str) -> Membership<'a> {
+        match self.metadata {
+            Metadata::Live { labels, annotations } if !annotations.contains_key(key) && !labels.contains_key(key) => {
+                self.team
+            }
+            _ => Membership::None,
+        }
+    }
+
+    /// The missing team that would give this variable its value (class.md C154).
+    pub fn missing_team(&self, variable: &Variable) -> Option<(&'a str, Absence)> {
+        let Variable::TeamValue(key) = variable else { return None };
+        if let Membership::Missing(name, absence) = self.team_for(key) { Some((name, absence)) } else { None }
+    }
+
+    /// The value that an input gets from the team, with the name of that team.
+    pub(super) fn team_value(&self, input: &Input) -> Option<(&'a str, &'a TeamValue)> {
+        let key = input.keys[0].key()?;
+        if let Membership::Of(team) = self.team_for(key) { Some((team.name(), team.value(key)?)) } else { None }
     }
 
     /// The values for an item that is from this class.
@@ -103,10 +158,10 @@ impl<'a> Variables<'a> {
         input.value(&|variable| self.get(variable))
     }
 
-    /// The annotation and the label of an input. Both are `None` if neither gives it a value.
-    pub(in crate::class) fn keys_of(&self, input: &Input) -> [Option<&'a str>; 2] {
+    /// The annotation, the label and the team's value of an input. All are `None` if none gives it a value.
+    pub(in crate::class) fn keys_of(&self, input: &Input) -> [Option<&'a str>; 3] {
         let keys = input.keys.each_ref().map(|key| self.get(key));
-        if keys.iter().flatten().any(|text| input.is_set_by(text)) { keys } else { [None, None] }
+        if keys.iter().flatten().any(|text| input.is_set_by(text)) { keys } else { [None; 3] }
     }
 
     /// The name of the namespace.

@@ -11,7 +11,12 @@ use crate::{
     class::{
         budget::{MAX_OBJECT_BYTES, json_bytes},
         check::trust,
-        parse::{CompiledItem, list::List, variables::Variables},
+        parse::{
+            CompiledItem,
+            list::List,
+            template::{Input, Variable},
+            variables::Variables,
+        },
         path::{FieldPath, Step},
     },
     identity::{RBAC_GROUP, rank::Rank},
@@ -55,6 +60,12 @@ pub(super) fn subject_of(path: &FieldPath) -> Option<&[Step]> {
     path.starts_with(&["subjects", "*"]).then(|| &path.steps()[..2])
 }
 
+/// The inputs that the subjects of a role binding read.
+pub(super) fn subject_inputs<'i>(item: &'i CompiledItem<'_>) -> impl Iterator<Item = &'i Input> {
+    let leaves = item.leaves().iter().filter(|leaf| subject_of(&leaf.path).is_some());
+    leaves.flat_map(|leaf| leaf.template.inputs()).map(AsRef::as_ref)
+}
+
 /// The subjects of a role binding that need a key which the namespace lacks.
 pub(super) fn unnamed_subjects<'i>(item: &'i CompiledItem<'_>, today: &Variables<'_>) -> Vec<&'i [Step]> {
     let lacking = item.leaves().iter().filter(|leaf| item.gvk().group == RBAC_GROUP && trust::lacks_key(leaf, today));
@@ -72,7 +83,7 @@ pub(super) fn subjects_of_absent_home<'i>(item: &'i CompiledItem<'_>, variables:
 }
 
 /// The subjects that an item names, each rendered alone. The keys count as they are, so a stricter declaration removes
-/// no subject. A list that cannot be read has its `recorded` elements. `None` if the subjects are too large for an
+/// no subject. A list that cannot be read, and a subject that reads a missing team, are as `recorded`. `None` if the subjects are too large for an
 /// object.
 pub(super) fn named_subjects(
     item: &CompiledItem<'_>,
@@ -89,9 +100,12 @@ pub(super) fn named_subjects(
         }
         let list = item.repeated_lists().find(|(repeat, _)| repeat.path == path).map(|(_, list)| list);
         let elements = list.map(|list| list.in_order(today).ok().or_else(|| list.in_order(recorded?).ok()));
+        let leaves = item.leaves().iter().filter(|leaf| leaf.path.below(&path).is_some());
+        let is_unknown = leaves.flat_map(|leaf| leaf.template.inputs()).any(|input| input.is_unknown(today));
+        let variables = if is_unknown { recorded?.at(today.get(&Variable::Item)) } else { *today };
         let views = match &elements {
-            Some(elements) => elements.iter().flatten().map(|element| today.at(Some(element))).collect(),
-            None => vec![*today],
+            Some(elements) => elements.iter().flatten().map(|element| variables.at(Some(element))).collect(),
+            None => vec![variables],
         };
         for subject in views.iter().filter_map(|view| filled(item, &path, subject.clone(), view)) {
             bytes_left = bytes_left.checked_sub(json_bytes(&subject))?;

@@ -347,9 +347,8 @@ impl<'a> ItemKeys<'a> {
         }
 
         let variables = today.with_recorded(&values);
-        let is_known = |input: &Input| match variables.keys_of(input) {
-            [Some(value), _] | [_, Some(value)] => input.allows(value),
-            [None, None] => false,
+        let is_known = |input: &Input| {
+            variables.keys_of(input).into_iter().flatten().next().is_some_and(|value| input.allows(value))
         };
         let fits = renderer.bad_inputs(item).into_iter().all(is_known)
             && self.has_recorded_unreadable_lists()
@@ -373,7 +372,9 @@ impl<'a> ItemKeys<'a> {
             return Fallback::Frozen;
         }
 
-        let is_recorded = self.has_recorded_unreadable_lists();
+        let mut unknown_inputs = access::subject_inputs(item).filter(|input| input.is_unknown(today));
+        let is_recorded =
+            self.has_recorded_unreadable_lists() && unknown_inputs.all(|input| self.has_recorded(&input.keys));
         let subjects = if is_recorded { access::named_subjects(item, today, in_binding.as_ref()) } else { None };
         let keeps_all = subjects.is_none();
         let named = object::of_subjects(item, renderer.kinds, &object_name, subjects.unwrap_or_default(), today);
@@ -423,10 +424,11 @@ impl<'a> ItemKeys<'a> {
         // edit.
         let is_complete = || self.recorded_name().is_some_and(|name| (renderer.has_recorded_all)(item.gvk(), &name));
         let is_early = |input: &Input| {
-            today.keys_of(input) != [None, None] && renderer.latest.is_some_and(|latest| latest.allows(input, today))
+            today.keys_of(input) != [None; 3] && renderer.latest.is_some_and(|latest| latest.allows(input, today))
         };
 
         let differs = match operand.input() {
+            Some(input) if input.is_unknown(today) => false,
             Some(input) if input.is_bad(today) => today.keys_of(input) != recorded.keys_of(input) && !is_early(input),
             _ => {
                 let [todays_value, recorded_value] =

@@ -7,6 +7,7 @@
 //! - A *home* is a namespace from which a team claims other namespaces. Those inherit its keys.
 
 mod similar;
+mod teams;
 
 use std::{
     cell::LazyCell,
@@ -26,16 +27,17 @@ use crate::{
         CompiledClass, CompiledItem,
         condition::Condition,
         guarded::GuardedKeys,
-        inputs::{self, BadValue},
+        inputs::{self, BadValue, InputSource},
         namespace_metadata,
         template::{Input, Operand, Template, Variable},
         variables::Variables,
     },
-    names::{CLAIMS_PREFIX, GUARDED_PREFIX, INHERITED_ANNOTATION},
+    names::{CLAIMS_PREFIX, CLASS_LABEL, GUARDED_PREFIX, INHERITED_ANNOTATION},
     scope::Selector,
     validity::is_qualified_name,
 };
 use similar::SimilarKeys;
+pub use teams::UnreadInput;
 
 /// The most labels, the most annotations and the most exceptions that are compared with a class.
 const MAX_CHECKED: usize = 200;
@@ -141,7 +143,8 @@ impl ClassKeys {
     }
 
     fn all(&self) -> impl Iterator<Item = &Variable> {
-        self.read.iter().chain(&self.fallback_labels).chain(&self.selected_by)
+        let on_namespaces = self.read.iter().filter(|variable| !matches!(variable, Variable::TeamValue(_)));
+        on_namespaces.chain(&self.fallback_labels).chain(&self.selected_by)
     }
 }
 
@@ -239,8 +242,7 @@ impl<'c> KeyCatalog<'c> {
         let own_classes = self.with_included([class]);
         // A home has keys for the classes that it can claim, and its namespaces inherit all of them.
         let claimable_classes = self.with_included(claimable(labels));
-        let inherited_keys: BTreeSet<&str> =
-            annotations.get(INHERITED_ANNOTATION).into_iter().flat_map(|keys| keys.split(',')).collect();
+        let inherited_keys: BTreeSet<&str> = inherited_keys(annotations).collect();
         let is_read = |variable: &Variable, key: &str| {
             let reads = |class: &&ClassKeys| {
                 class.read.contains(variable)
@@ -282,10 +284,12 @@ impl<'c> KeyCatalog<'c> {
         unread_keys
     }
 
-    /// The same as [`CompiledClass::bad_values`], for a caller that has no items.
+    /// The same as [`CompiledClass::bad_values`], for a caller that has no items and no teams.
     pub fn bad_values(&self, class: &str, labels: &KeyValues, annotations: &KeyValues) -> Vec<BadValue> {
         let used: BTreeSet<_> = self.readers(class).into_iter().flat_map(|reader| &reader.inputs).collect();
-        inputs::bad_values(used, &Variables::live("", "", labels, annotations, class))
+        let mut bad_values = inputs::bad_values(used, &Variables::live("", "", labels, annotations, class));
+        bad_values.retain(|bad| bad.source != InputSource::Unknown);
+        bad_values
     }
 
     /// The same as [`CompiledClass::left_out_elements`], for classes that were read [with their
@@ -354,6 +358,11 @@ impl<'c> KeyCatalog<'c> {
     }
 }
 
+/// The class of a namespace with these labels, and the classes that it can claim.
+pub fn classes_that_read_keys(labels: &BTreeMap<String, String>) -> impl Iterator<Item = &str> {
+    labels.get(CLASS_LABEL).map(String::as_str).filter(|class| !class.is_empty()).into_iter().chain(claimable(labels))
+}
+
 fn claimable(labels: &KeyValues) -> impl Iterator<Item = &str> {
     labels.keys().filter_map(|key| key.strip_prefix(CLAIMS_PREFIX))
 }
@@ -365,6 +374,12 @@ fn keys_with_guarded_prefix(keys: &KeyValues) -> impl Iterator<Item = String> {
 /// How an entry of `nsclass.io/inherited-keys` begins if its key no longer has the value of the former home
 /// (class.md C112).
 pub const LAGGING_MARK: &str = "withdrawn:";
+
+/// The keys that a claimed namespace has as copies from its home.
+pub fn inherited_keys(annotations: &BTreeMap<String, String>) -> impl Iterator<Item = &str> {
+    let entries = annotations.get(INHERITED_ANNOTATION).into_iter().flat_map(|keys| keys.split(','));
+    entries.filter(|entry| !entry.is_empty() && !entry.contains(':'))
+}
 
 /// The inherited keys of a claimed namespace that are marked as [`LAGGING_MARK`].
 pub fn lagging_keys(annotations: &BTreeMap<String, String>) -> impl Iterator<Item = &str> {

@@ -12,8 +12,12 @@ use crate::{
         check::trust,
         finding::{Finding, Severity},
         parse::{
-            CompiledClass, CompiledItem, Leaf, condition::Holds, guarded::GuardedKeys, inputs::BadValue,
-            template::Variable, variables::Variables,
+            CompiledClass, CompiledItem, Leaf,
+            condition::Holds,
+            guarded::GuardedKeys,
+            inputs::{BadValue, InputSource},
+            template::Variable,
+            variables::Variables,
         },
     },
     identity::Gvk,
@@ -39,7 +43,7 @@ pub(in crate::class) fn left_out_elements<'i, 't: 'i>(
         let key = list.holders().filter(|holder| variables.get(holder).is_some()).find_map(Variable::key)?;
         let problem = format!("{key} has the element {}, which is left out", excerpt(&text));
         let name = key.strip_prefix(GUARDED_PREFIX).unwrap_or(key).to_owned();
-        Some((problem.clone(), BadValue { name, problem, remedy: why.message }))
+        Some((problem.clone(), BadValue { name, problem, remedy: why.message, source: InputSource::Annotation }))
     };
     let items = items.into_iter().filter(|item| item.applies(variables, guarded) == Holds::Yes);
     let all: BTreeMap<_, _> =

@@ -10,7 +10,7 @@ const PREFIX: &str = "nsclass.io/";
 const MAX_NAMED: usize = 20;
 
 /// The labels and annotations that the operator reads or writes on a namespace.
-const KNOWN: [&str; 21] = [
+const KNOWN: [&str; 22] = [
     names::ADD_ANNOTATION,
     names::ALLOW_REMOVALS_ANNOTATION,
     names::BUDGET_ANNOTATION,
@@ -31,6 +31,7 @@ const KNOWN: [&str; 21] = [
     names::RENEWAL_ANNOTATION,
     names::SELECTED_ANNOTATION,
     names::SUSPEND_ANNOTATION,
+    names::TEAM_LABEL,
     names::TTL_ANNOTATION,
 ];
 

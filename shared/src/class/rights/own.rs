@@ -177,6 +177,7 @@ impl Grant {
                 rule("", &["namespaces"], &["get", "list", "watch", "patch"]),
                 rule(GROUP, &["namespaceclasses"], &["list", "watch", "patch"]),
                 rule(GROUP, &["namespaceclasses/status"], &["patch"]),
+                rule(GROUP, &["namespaceteams"], &["get", "list", "watch"]),
                 // The admission policies require `manage` to write bindings and the operator's labels and annotations.
                 rule(
                     GROUP,

@@ -26,7 +26,7 @@ use crate::installation::chart::{installed::helm, stage::Rendered};
 const KINDS: &str = "rbac.kinds=[{\"apiGroups\":[\"\"],\"resources\":[\"configmaps\"]},{\"apiGroups\":[\"networking.k8s.io\"],\"resources\":[\"networkpolicies\"]},{\"apiGroups\":[\"rbac.authorization.k8s.io\"],\"resources\":[\"clusterroles\"]}]";
 
 /// Permissions that this test does not use, and why they are granted.
-const UNUSED_HERE: [(&str, &str); 20] = [
+const UNUSED_HERE: [(&str, &str); 21] = [
     ("delete leases.coordination.k8s.io", "some clusters require it to change the owners of the Lease"),
     ("create configmaps", "the first usage report, a minute after the election"),
     ("update configmaps", "every later usage report"),
@@ -37,6 +37,7 @@ const UNUSED_HERE: [(&str, &str); 20] = [
     ("get namespaceclassrevisions.nsclass.io", "a class whose edits reach its namespaces in steps"),
     ("patch namespaceclassrevisions.nsclass.io", "a class that is as it was before"),
     ("delete namespaceclassrevisions.nsclass.io", "the eleventh revision of a class"),
+    ("get namespaceteams.nsclass.io", "a namespace that names a team"),
     ("get controllerrevisions.apps", "a revision that was not moved yet"),
     ("delete controllerrevisions.apps", "a revision that an earlier version has stored"),
     ("patch events.events.k8s.io", "an event that repeats for minutes"),

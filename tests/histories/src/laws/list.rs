@@ -95,6 +95,15 @@ laws! {
         GrantOutlastsDeclaration: "a grant outlasts its declaration",
         KeptGrantFollowsList: "a kept grant follows its list, or that is reported",
     }
+    Teams {
+        TeamGivesItsValues: "an input is the own key, or else the value of the team, or else the default (C153)",
+        MissingTeamIsNamed: "the binding names a missing team, and records nothing in its place (C154)",
+        MissingTeamKeepsGuardrails: "a missing team changes no guardrail",
+        MissingTeamKeepsList: "a missing team changes no list of subjects",
+        MissingTeamTakesNoRole: "a missing team takes no role away",
+        MissingTeamAddsNobody: "nobody joins a role binding that reads a missing team",
+        OwnKeyCountsWithoutTeam: "an own key counts while the team is missing",
+    }
     Rollouts {
         ScopeEndsNoStop: "a paused or halted rollout reaches no further namespace, whatever the scope does",
         StrandedStepWaits: "while all namespaces have left, or the last canary before it has tried an edit, only a promotion ends the step",

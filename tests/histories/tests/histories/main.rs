@@ -9,6 +9,7 @@ mod instances;
 mod named;
 mod one_namespace;
 mod rollouts;
+mod teams;
 
 use nsclass_histories::{
     Suite, World, check_premises,

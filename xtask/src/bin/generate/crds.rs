@@ -33,7 +33,8 @@ mod tests {
                 "gittargets.nsclass.io.yaml",
                 "watchrules.nsclass.io.yaml",
                 "clusterwatchrules.nsclass.io.yaml",
-                "namespaceclaims.nsclass.io.yaml"
+                "namespaceclaims.nsclass.io.yaml",
+                "namespaceteams.nsclass.io.yaml"
             ]
         );
         for (file, crd) in files.iter().zip(api::crds()) {

@@ -6,7 +6,10 @@ use anyhow::Result;
 use k8s_openapi::api::core::v1::Event;
 use maud::{Markup, html};
 use nsclass_reconcile::object::Failure;
-use nsclass_shared::class::parse::{inputs::InputValue, secret_values::HIDDEN};
+use nsclass_shared::class::parse::{
+    inputs::{InputSource, InputValue},
+    secret_values::HIDDEN,
+};
 
 use super::{
     super::{
@@ -65,6 +68,7 @@ fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespac
     html! {
         p.soft {
             @if let Some(choice) = choice { "Class: " (choice) }
+            @if let Some(team) = &explanation.team { " · Team " a href=(view.list(&[("team", team)])) { (team) } }
             @if let Some((revision, is_earlier)) = revision {
                 " · Revision " (revision) @if *is_earlier { ", until the rollout of the class reaches this namespace" }
             }
@@ -123,8 +127,8 @@ fn problems(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespa
                     @let repairs = advice.commands.into_iter().filter(|command| !command.starts_with("nsclass explain"));
                     (remedy(&Advice { commands: repairs.collect(), ..advice }))
                 }
-                @for input in explanation.inputs.iter().filter(|input| input.bad.is_some()) {
-                    (command(&advice::of_input(name, input)))
+                @for input in explanation.inputs.iter().filter(|input| input.bad.is_some() && input.source != InputSource::Unknown) {
+                    (command(&advice::of_input(name, explanation.team.as_deref(), input)))
                 }
             }))
         }
@@ -148,7 +152,7 @@ fn inputs(explanation: &Explanation) -> Markup {
                     li.row {
                         // An empty value counts as set, and can still make an item fail.
                         @let is_empty = value.as_deref() == Some("");
-                        (icon(if bad.is_some() { "failing" } else if is_empty { "unknown" } else { "ready" }))
+                        (icon(if bad.is_some() { "failing" } else if is_empty || *source == InputSource::Unknown { "unknown" } else { "ready" }))
                         strong { (name) }
                         @if is_empty { span { "empty" } } @else if let Some(value) = value {
                             code { @if explanation.fills_secret(input) { (HIDDEN) } @else { (value) } }

@@ -1,4 +1,4 @@
-//! A list of namespaces: those that match a search, or have a class, a state or a reason.
+//! A list of namespaces: those that match a search, or have a class, a team, a state or a reason.
 
 use std::collections::HashMap;
 
@@ -22,6 +22,7 @@ const PAGE: usize = 100;
 pub(in super::super) struct Filter {
     search: String,
     class: String,
+    team: String,
     state: String,
     reason: String,
     edit: String,
@@ -35,6 +36,7 @@ impl Filter {
         Self {
             search: field("q").trim().to_lowercase(),
             class: field("class"),
+            team: field("team"),
             state: field("state"),
             reason: field("reason"),
             edit: field("edit"),
@@ -42,10 +44,11 @@ impl Filter {
         }
     }
 
-    fn fields(&self) -> [(&'static str, &str); 5] {
+    fn fields(&self) -> [(&'static str, &str); 6] {
         [
             ("q", &self.search),
             ("class", &self.class),
+            ("team", &self.team),
             ("state", &self.state),
             ("reason", &self.reason),
             ("edit", &self.edit),
@@ -56,11 +59,13 @@ impl Filter {
         let edit = if cluster.is_behind(namespace) { Edit::Pending } else { Edit::Arrived };
         let is = |wanted: &str, value: &str| wanted.is_empty() || wanted == value;
         let state = if self.class.is_empty() { namespace.state } else { namespace.state_in_class() };
+        let team = cluster.team_of(&namespace.summary.namespace).unwrap_or_default();
         is(&self.class, &namespace.class)
+            && is(&self.team, team)
             && is(&self.state, state.word())
             && (self.edit.is_empty() || (self.edit == edit.word() && namespace.state != State::OutOfScope))
             && is(&self.reason, &namespace.summary.reason)
-            && (namespace.summary.namespace.contains(&self.search) || namespace.class.contains(&self.search))
+            && [&namespace.summary.namespace, &namespace.class, team].iter().any(|name| name.contains(&self.search))
     }
 }
 
@@ -72,7 +77,11 @@ pub(in super::super) fn namespaces(view: &View<'_>, filter: &Filter) -> Page {
     let is_search = !filter.search.is_empty();
     let classes = view.cluster.classes.by_name.keys().filter(|class| is_search && class.contains(&filter.search));
     let is_only_search = is_search && filter.fields()[1..].iter().all(|(_, value)| value.is_empty());
-    let without_class = view.cluster.without_class().filter(|name| is_only_search && name.contains(&filter.search));
+    let is_only_team = filter.fields().iter().all(|(name, value)| (*name == "team") != value.is_empty());
+    let without_class = view.cluster.without_class().filter(|name| {
+        (is_only_search && name.contains(&filter.search))
+            || (is_only_team && view.cluster.team_of(name) == Some(&filter.team))
+    });
     let without_class: Vec<&String> = without_class.collect();
     let total = found.len() + without_class.len();
     let page = filter.page.min(total.saturating_sub(1) / PAGE);
@@ -82,7 +91,7 @@ pub(in super::super) fn namespaces(view: &View<'_>, filter: &Filter) -> Page {
     let content = html! {
         h1 { (count(total, "namespace")) }
         (chosen(view, filter))
-        @if filter.state.is_empty() && filter.reason.is_empty() && filter.edit.is_empty() && !is_search {
+        @if filter.state.is_empty() && filter.reason.is_empty() && filter.edit.is_empty() && filter.team.is_empty() && !is_search {
             @let all = found.iter().copied();
             (legend(view, if filter.class.is_empty() { Counts::of(all) } else { Counts::of_class(all) }, &filter.class))
         }

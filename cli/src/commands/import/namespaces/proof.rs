@@ -49,6 +49,7 @@ pub(super) struct Import<'p> {
 pub(super) fn import<'p>(platform: &'p Platform, name: &str, shared: &Shared) -> Result<Import<'p>> {
     let environment = Environment {
         roles: KnownRoles::default(),
+        teams: std::sync::Arc::default(),
         settings: Config::default().settings()?,
         kinds: Box::new(|_: &Gvk| Scope::Namespaced),
         sources: Sources::new(),

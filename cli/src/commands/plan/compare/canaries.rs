@@ -14,10 +14,7 @@ use nsclass_shared::{
 
 use crate::{
     commands::plan::change::{Cluster, Edit},
-    preview::{
-        classes::{Classes, Environment, class_of},
-        keys::variables,
-    },
+    preview::classes::{Classes, Environment, class_of},
 };
 
 /// The most items in one note.
@@ -141,7 +138,7 @@ impl Change<'_> {
         for canary in canaries {
             let rendered = compiled.render_under(
                 &settings.policy,
-                &variables(canary, compiled),
+                &self.next.variables(canary, compiled),
                 None,
                 &**kinds,
                 &settings.guarded,

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_shared::{
     api::NamespaceClassBinding,
-    class::parse::{ReadClass, template::Variable},
+    class::parse::{ReadClass, team::Team, template::Variable},
     identity::RBAC_GROUP,
+    names::GUARDED_PREFIX,
     scope::WatchedNamespace,
 };
 
@@ -45,7 +46,10 @@ pub(super) fn lacking_everywhere<'n>(
     namespaces: impl Iterator<Item = &'n WatchedNamespace>,
 ) -> BTreeSet<String> {
     let keys = namespaces.flat_map(|namespace| namespace.labels().keys().chain(namespace.annotations().keys()));
-    let keys: BTreeSet<&str> = keys.map(String::as_str).collect();
+    let of_teams: BTreeSet<&str> = next.teams().iter().flat_map(Team::inputs).collect();
+    let of_teams: Vec<String> = of_teams.iter().map(|input| format!("{GUARDED_PREFIX}{input}")).collect();
+    let mut keys: BTreeSet<&str> = keys.map(String::as_str).collect();
+    keys.extend(of_teams.iter().map(String::as_str));
     let mut notes = BTreeSet::new();
     for (name, class) in classes {
         let Ok(class) = ReadClass::of_value(name, class.data["spec"].clone()) else { continue };

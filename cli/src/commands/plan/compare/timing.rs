@@ -19,7 +19,7 @@ use crate::{
     commands::plan::{
         change::{Cluster, Edit},
         effects::Effects,
-        findings::effect::{NAMESPACES, WrongOrder},
+        findings::effect::{NAMESPACES, TEAMS, WrongOrder},
     },
     guardrails::grant::Grant,
     output::progress,
@@ -29,7 +29,7 @@ use crate::{
     },
 };
 
-/// The parts of a change are its classes and its Namespaces, and they are applied one by one. Finds each part that, if
+/// The parts of a change are its classes, its teams and its Namespaces, and they are applied one by one. Finds each part that, if
 /// it comes first, removes objects or roles which the whole change keeps.
 pub(crate) fn wrong_orders(
     cluster: &Cluster,
@@ -41,15 +41,16 @@ pub(crate) fn wrong_orders(
 ) -> Vec<WrongOrder> {
     let now = next.with(&cluster.classes);
     let reach = LazyCell::new(|| Reach::new(cluster, &now, next));
-    let revision =
-        |classes: &Classes<'_>, name: &str| Some(classes.catalog.parsed(&*classes.catalog.get(name)?).revision);
     let edited_classes: BTreeSet<String> =
-        edit.changed.keys().filter(|class| revision(&now, class) != revision(next, class)).cloned().collect();
+        edit.changed.keys().filter(|class| now.revision_of(class) != next.revision_of(class)).cloned().collect();
 
     let relabelled: Vec<_> = cluster.namespaces.iter().filter_map(|namespace| edit.relabel(namespace)).collect();
     let requested_classes: BTreeSet<String> =
         relabelled.iter().filter_map(class_of).flat_map(|class| next.catalog.included_in(class)).collect();
     let edited_and_requested = &requested_classes & &edited_classes;
+
+    let is_edited = |old: &WatchedNamespace| edit.relabel(old).is_some_and(|new| new.metadata != old.metadata);
+    let edits_namespaces = cluster.namespaces.iter().any(is_edited);
 
     let whole = LazyCell::new(|| Losses::of(effects));
     let check = |part: &str, first: Edit, after: Vec<String>| {
@@ -64,7 +65,10 @@ pub(crate) fn wrong_orders(
     };
     let then_namespaces = |classes: BTreeSet<String>| {
         let mut parts = Vec::from_iter(classes);
-        if !relabelled.is_empty() {
+        if !edit.teams.is_empty() {
+            parts.push(TEAMS.to_owned());
+        }
+        if edits_namespaces {
             parts.push(NAMESPACES.to_owned());
         }
         parts
@@ -91,7 +95,15 @@ pub(crate) fn wrong_orders(
     }
 
     let first = Edit { namespaces: edit.namespaces.clone(), labelled: edit.labelled.clone(), ..Edit::default() };
-    orders.extend(check(NAMESPACES, first, Vec::from_iter(edited_and_requested)));
+    let then = |part: &str, is_edited: bool| {
+        edited_and_requested.iter().cloned().chain(is_edited.then(|| part.to_owned())).collect()
+    };
+    orders.extend(check(NAMESPACES, first, then(TEAMS, !edit.teams.is_empty())));
+    if !edit.teams.is_empty() {
+        let mut first = Edit::default();
+        first.change_teams(next.teams(), now.teams(), &cluster.namespaces);
+        orders.extend(check(TEAMS, first, then(NAMESPACES, edits_namespaces)));
+    }
     orders
 }
 

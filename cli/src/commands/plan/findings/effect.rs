@@ -129,11 +129,13 @@ pub(crate) enum Action {
 
 /// What a change does to namespaces, as one of its parts. No class can have this name.
 pub(crate) const NAMESPACES: &str = "the Namespaces";
+/// The same for its teams.
+pub(crate) const TEAMS: &str = "the NamespaceTeams";
 
 /// Objects and roles that go and come back if one part of a change is applied before others.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct WrongOrder {
-    /// A class, or [`NAMESPACES`].
+    /// A class, [`NAMESPACES`] or [`TEAMS`].
     pub(crate) part: String,
     /// Whether the change deletes that class.
     pub(crate) deleted: bool,

@@ -29,7 +29,7 @@ pub(super) fn add(base: &Files, cluster: &mut Cluster, edit: &Edit, environment:
     }
 
     let now = Classes::new(&cluster.classes, environment);
-    let next = now.changed_to(&edit.apply(&cluster.classes, environment)?);
+    let next = now.changed_to(&edit.apply(&cluster.classes, environment)?, &edit.teams);
     unrecord(cluster, edit, [&now, &next])?;
     Ok(gaps(base, cluster, edit, [&now, &next]))
 }

@@ -35,6 +35,10 @@ pub(crate) fn read(request: &Request<'_>) -> Result<Base> {
     let pruned = edit.prune(&cluster.classes);
     let removed_namespaces = rest::apply_namespaces(&mut cluster, &mut edit, old_namespaces, new_namespaces);
     let removed_keys = manifests::removed(&cluster.namespaces, &edit.namespaces, &environment.settings.guarded);
+    let teams = sides.new.teams();
+    edit.change_teams(&teams, &environment.teams, &cluster.namespaces);
+    edit.prune_teams(&teams, &environment.teams);
+    edit.removed_namespaces.extend(removed_namespaces.iter().cloned());
     let mut gaps = plain::add(&sides, &mut cluster, &mut edit);
     gaps.extend(adoption::add(&sides.base, &mut cluster, &edit, &environment)?);
 

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
-use kube::api::DynamicObject;
+use kube::{ResourceExt, api::DynamicObject};
+use nsclass_shared::class::parse::team::team_of;
 use serde_json::{Value, json};
 
 use super::{Request, files::Files, keys, manifests};
@@ -59,6 +60,17 @@ pub(crate) async fn read(request: &Request<'_>, files: &Files, reader: &mut Read
     if !edit.namespaces.is_empty() {
         homes::pass_keys_on(&namespaces, &mut edit.namespaces, &Classes::new(&classes, &environment));
     }
+
+    let teams = files.teams();
+    if namespaces.iter().chain(edit.namespaces.values()).any(|namespace| team_of(namespace.labels()).is_some()) {
+        environment.teams = reader.teams().await?.into();
+    }
+    edit.change_teams(&teams, &environment.teams, &namespaces);
+    // Files without any team say nothing about teams, which can be kept elsewhere.
+    if request.prune && teams.iter().next().is_some() {
+        edit.prune_teams(&teams, &environment.teams);
+    }
+
     let cluster = Cluster { classes, namespaces, bindings, unreadable_bindings, ..Cluster::default() };
     Ok(Input {
         cluster,

@@ -15,7 +15,11 @@ use kube::{
 };
 use nsclass_shared::{
     api::NamespaceClass,
-    class::{check::schema::Schemas, finding::Finding, parse::missing::SelectorField},
+    class::{
+        check::schema::Schemas,
+        finding::Finding,
+        parse::{missing::SelectorField, team::Teams},
+    },
     identity::ObjectIdentity,
     json::ApplyBody,
     scope::WatchedNamespace,
@@ -33,10 +37,11 @@ use crate::{
     preview::items::BlockedItem,
 };
 
-/// The classes and namespaces in files, by name.
+/// The classes, teams and namespaces in files, by name.
 #[derive(Default)]
 pub(crate) struct Files {
     classes: BTreeMap<String, Document>,
+    teams: BTreeMap<String, Document>,
     namespaces: BTreeMap<String, Document>,
     /// What an import gives to existing namespaces.
     pub(crate) keys: BTreeMap<String, NamespaceKeys>,
@@ -75,8 +80,11 @@ impl Files {
             print_warning(duplicate);
         }
         files.require_no_error()?;
-        let has_some =
-            paths.is_empty() || !(files.classes.is_empty() && files.namespaces.is_empty() && files.keys.is_empty());
+        let has_some = paths.is_empty()
+            || !(files.classes.is_empty()
+                && files.teams.is_empty()
+                && files.namespaces.is_empty()
+                && files.keys.is_empty());
         ensure!(has_some, "there is no NamespaceClass in {}, and no Namespace", input::all_shown(paths));
         Ok(files)
     }
@@ -101,6 +109,9 @@ impl Files {
             let nulls = document.missing_values.iter().filter(|finding| finding.is_error());
             self.errors.extend(nulls.map(|finding| document.locate_finding(&name, finding)));
             &mut self.classes
+        } else if document.is_team() {
+            errors.extend(document.team_errors());
+            &mut self.teams
         } else if document.is_namespace() {
             match document.namespace() {
                 Ok(_) => errors.extend(namespace_mistakes(&document)),
@@ -193,6 +204,10 @@ impl Files {
     /// The names of the CRDs, such as `routes.example.com`.
     pub(crate) fn defined_resources(&self) -> BTreeSet<String> {
         self.definitions.iter().filter_map(|crd| crd["metadata"]["name"].as_str()).map(str::to_owned).collect()
+    }
+
+    pub(crate) fn teams(&self) -> Teams {
+        input::teams(self.teams.values())
     }
 
     pub(crate) fn namespaces(&self) -> Result<Vec<WatchedNamespace>> {

@@ -88,6 +88,7 @@ impl Sides {
             sources: sources.collect(),
             revisions: Revisions::new(),
             roles: KnownRoles::default(),
+            teams: self.base.teams().into(),
             now: Timestamp::now(),
         })
     }

@@ -37,6 +37,7 @@ fn plan(world: &World, name: &str, spec: &Spec) -> Effects {
         kinds: Box::new(operator::kinds),
         sources: operator.sources(),
         revisions: operator.revisions.clone(),
+        teams: operator.teams.clone().into(),
         now: operator.now,
     };
     let servers = || operator.servers.values();

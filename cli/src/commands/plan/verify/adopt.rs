@@ -53,8 +53,8 @@ pub(crate) async fn find(
     edit: &Edit,
     environment: &Environment,
 ) -> Result<Adoptions> {
-    let classes_after =
-        Classes::new(&cluster.classes, environment).changed_to(&edit.apply(&cluster.classes, environment)?);
+    let classes_after = Classes::new(&cluster.classes, environment)
+        .changed_to(&edit.apply(&cluster.classes, environment)?, &edit.teams);
     let edited_classes = edit.classes();
 
     let by_name = ObjectsByName::default();

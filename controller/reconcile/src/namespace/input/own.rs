@@ -12,11 +12,16 @@ use std::{
 use nsclass_shared::{
     api::NamespaceClassBinding,
     class::{
-        parse::{CompiledClass, CompiledItem, template::Variable},
+        parse::{
+            CompiledClass, CompiledItem,
+            team::{Absence, Team, Teams, team_of},
+            template::Variable,
+        },
         render::gives_access,
     },
     config::Settings,
     identity::{GroupKind, Gvk, ObjectIdentity, RBAC_GROUP},
+    names::TEAM_LABEL,
 };
 
 use super::version::{History, Version};
@@ -88,21 +93,30 @@ impl OwnRevision {
 
         let mut labels = BTreeMap::new();
         let mut annotations = BTreeMap::new();
+        let mut of_team = BTreeMap::new();
         let recorded = &target.binding?.status.as_ref()?.values;
         for (key, value) in self.class.without_additions(recorded, &target.variables(lookups, "")) {
-            match Variable::parse(&key) {
-                Ok(Variable::NamespaceLabel(key)) => {
+            match Variable::of_record(&key) {
+                Some(Variable::NamespaceLabel(key)) => {
                     labels.insert(key, value);
                 }
-                Ok(Variable::NamespaceAnnotation(key)) => {
+                Some(Variable::TeamValue(key)) => {
+                    of_team.insert(key, value);
+                }
+                Some(Variable::NamespaceAnnotation(key)) => {
                     annotations.insert(key, value);
                 }
                 _ => {}
             }
         }
 
+        if !of_team.is_empty() && team_of(&labels).is_none() {
+            labels.insert(TEAM_LABEL.to_owned(), "recorded".to_owned());
+        }
+        let teams = Teams::new(team_of(&labels).map(|name| Team::of_keys(name, of_team)), Absence::default());
+
         let target = Target { labels: &labels, ..target };
-        let lookups = Lookups { annotations: &annotations, ..*lookups };
+        let lookups = Lookups { annotations: &annotations, teams: &teams, ..*lookups };
         let narrow_rendering = self.access(target, &lookups, settings, latest)?;
 
         let narrowed = |object: Desired| {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{BindingStatus, NamespaceClassBinding},
-    class::parse::{CompiledClass, copy::Sources, variables::Variables},
+    class::parse::{CompiledClass, copy::Sources, team::Teams, variables::Variables},
     config::Settings,
     kinds::Kinds,
     scope::{HomeState, WatchedNamespace},
@@ -51,6 +51,7 @@ impl<'a> Target<'a> {
     /// Its variables as they are today, for an item of this class.
     pub fn variables(self, lookups: &Lookups<'a>, class: &'a str) -> Variables<'a> {
         Variables::live(self.name, self.uid, self.labels, lookups.annotations, class)
+            .with_teams(lookups.teams)
             .with_absent_home(self.home == HomeState::Gone)
     }
 
@@ -88,6 +89,8 @@ pub struct Lookups<'a> {
     pub sources: &'a Sources,
     /// The annotations of the namespace, if a template uses them.
     pub annotations: &'a BTreeMap<String, String>,
+    /// The team of the namespace, if it has one.
+    pub teams: &'a Teams,
     /// Whether the CRD of classes is being deleted.
     pub definition_is_going: bool,
 }

@@ -68,6 +68,8 @@ pub struct RuntimeFacts {
     pub unlicensed: Option<String>,
     /// See [`Observed::unrecorded`](crate::namespace::Observed::unrecorded).
     pub unrecorded: Vec<ObjectRef>,
+    /// The classes of all namespaces of its team.
+    pub classes_of_team: Vec<String>,
 }
 
 /// The versions of classes that count for a namespace.

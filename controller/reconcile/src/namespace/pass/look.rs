@@ -183,7 +183,7 @@ fn known_problems(situation: &Situation, intent: &Intent) -> Vec<Failure> {
         Intent::Converge(goal) => {
             let rendering = &goal.rendering;
             let of_class = rendering.partial.iter().map(|message| problem(Reason::ClassInvalid, message));
-            let of_inputs = situation.keys.bad_values.iter().map(|bad| problem(Reason::RenderFailed, &bad.to_string()));
+            let of_inputs = situation.keys.bad_values.iter().map(|bad| problem(bad.reason(), &bad.to_string()));
             let of_items = rendering.waiting.iter().chain(&rendering.left_out).map(Waiting::failure);
             let of_exceptions =
                 situation.exceptions.unreadable.iter().map(|words| problem(Reason::RenderFailed, words));

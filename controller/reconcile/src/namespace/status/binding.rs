@@ -7,7 +7,6 @@ use nsclass_shared::{
         conditions::{ACCESS_REMAINS, IN_SCOPE, MISTYPED_KEYS, READY},
         get_condition,
     },
-    class::render::keys::Slip,
     identity::ObjectIdentity,
     reason::{Hint, Reason, Remark},
     scope::Verdict,
@@ -195,11 +194,11 @@ fn note_selection(status: &mut BindingStatus, intent: &Intent) {
     }
 }
 
-fn note_slips(status: &mut BindingStatus, observed: &Observed, slips: &[Slip]) {
+fn note_slips(status: &mut BindingStatus, observed: &Observed, slips: &[String]) {
     if slips.is_empty() {
         status.conditions.retain(|condition| condition.type_ != MISTYPED_KEYS);
     } else {
-        set(status, MISTYPED_KEYS, Some(true), Hint::KeyNotRead.as_str(), few(slips, MAX_SLIPS, " "), observed.now);
+        set(status, MISTYPED_KEYS, Some(true), Hint::KeyNotRead.as_str(), few(slips, MAX_SLIPS, "\n"), observed.now);
     }
 }
 

@@ -74,6 +74,7 @@ fn remedy<'v>(used: impl Iterator<Item = &'v Variable>, variables: &Variables<'_
     let named = used.filter(|variable| variables.get(variable).is_some()).filter_map(|variable| match variable {
         Variable::NamespaceLabel(key) => Some(format!("the label {key}")),
         Variable::NamespaceAnnotation(key) => Some(format!("the annotation {key}")),
+        Variable::TeamValue(key) => Some(format!("the value of the team for {key}")),
         _ => None,
     });
     let mut named: Vec<String> = named.collect();

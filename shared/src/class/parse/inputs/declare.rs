@@ -65,7 +65,8 @@ fn read_input(name: &str, spec: &InputSpec, declared: &Declarations) -> Result<I
 
     let mut input = Input {
         name: name.to_owned(),
-        keys: [Variable::NamespaceAnnotation(key.clone()), Variable::NamespaceLabel(key)],
+        keys: [Variable::NamespaceAnnotation, Variable::NamespaceLabel, Variable::TeamValue]
+            .map(|place| place(key.clone())),
         kind: spec.type_.unwrap_or_default(),
         is_required: spec.required,
         default: None,

@@ -1,4 +1,4 @@
-//! Where an expression gets its text. This is the only place that chooses between annotation, label and default.
+//! Where an expression gets its text. This is the only place that chooses between annotation, label, team and default.
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
@@ -14,8 +14,8 @@ pub(crate) type Lookup<'l, 'v> = &'l dyn Fn(&Variable) -> Option<&'v str>;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Input {
     pub(crate) name: String,
-    /// Its annotation and its label.
-    pub(crate) keys: [Variable; 2],
+    /// Its annotation, its label, and the value of the team.
+    pub(crate) keys: [Variable; 3],
     pub(crate) kind: InputType,
     pub(crate) is_required: bool,
     /// One template, or one for each element of a list.
@@ -33,7 +33,7 @@ impl Input {
         !(text.is_empty() && self.is_required && self.kind == InputType::String)
     }
 
-    /// The annotation, or else the label, or else the default. It is not validated, because a recorded value must stay
+    /// The annotation, or else the label, the value of the team or the default. It is not validated, because a recorded value must stay
     /// usable.
     pub(crate) fn value<'v>(&self, lookup: Lookup<'_, 'v>) -> Option<Cow<'v, str>> {
         if let Some(text) = self.keys.iter().find_map(lookup) {

@@ -8,7 +8,7 @@ use super::*;
 /// The namespace `blue` with the label `team: ops` and the annotation `size: 3`.
 fn facts(variable: &Variable) -> Option<&'static str> {
     match variable {
-        Variable::Item => None,
+        Variable::Item | Variable::TeamValue(_) => None,
         Variable::NamespaceName => Some("blue"),
         Variable::NamespaceUid => Some("u-1"),
         Variable::ClassName => Some("standard"),

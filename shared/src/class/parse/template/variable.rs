@@ -17,6 +17,8 @@ pub enum Variable {
     NamespaceLabel(String),
     /// `.Namespace.Annotations.<key>`
     NamespaceAnnotation(String),
+    /// The value of the team for the input with this key, unless the namespace has the key itself. Only inputs read it.
+    TeamValue(String),
     /// `.Class.Name`
     ClassName,
     /// `.Item`: the element of the list in `nsclass.io/for-each`.
@@ -27,6 +29,7 @@ const NAMESPACE_NAME: &str = ".Namespace.Name";
 const NAMESPACE_UID: &str = ".Namespace.UID";
 const LABELS: &str = ".Namespace.Labels.";
 const ANNOTATIONS: &str = ".Namespace.Annotations.";
+const TEAM: &str = ".Team.";
 const ITEM: &str = ".Item";
 const CLASS_NAME: &str = ".Class.Name";
 
@@ -81,10 +84,15 @@ impl Variable {
             .unwrap_or_else(|| Err(VariableError::Unknown { name: excerpt(name), meant: meant(name) }))
     }
 
-    /// The key of the label or annotation.
+    /// The variable that a key of `status.values` stands for.
+    pub fn of_record(name: &str) -> Option<Self> {
+        name.strip_prefix(TEAM).map(|key| Self::TeamValue(key.to_owned())).or_else(|| Self::parse(name).ok())
+    }
+
+    /// The key of the label or annotation, or the one that a value of the team stands for.
     pub fn key(&self) -> Option<&str> {
         match self {
-            Self::NamespaceLabel(key) | Self::NamespaceAnnotation(key) => Some(key),
+            Self::NamespaceLabel(key) | Self::NamespaceAnnotation(key) | Self::TeamValue(key) => Some(key),
             Self::NamespaceName | Self::NamespaceUid | Self::ClassName | Self::Item => None,
         }
     }
@@ -97,6 +105,7 @@ impl fmt::Display for Variable {
             Self::NamespaceUid => f.write_str(NAMESPACE_UID),
             Self::NamespaceLabel(key) => write!(f, "{LABELS}{key}"),
             Self::NamespaceAnnotation(key) => write!(f, "{ANNOTATIONS}{key}"),
+            Self::TeamValue(key) => write!(f, "{TEAM}{key}"),
             Self::ClassName => f.write_str(CLASS_NAME),
             Self::Item => f.write_str(ITEM),
         }

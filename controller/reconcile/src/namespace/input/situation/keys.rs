@@ -10,12 +10,13 @@ use nsclass_shared::{
     api::InventoryEntry,
     class::{
         parse::{
-            CompiledClass, inputs::BadValue, secret_values::SecretValues, template::Variable, variables::Variables,
+            CompiledClass, inputs::BadValue, secret_values::SecretValues, team::team_of, template::Variable,
+            variables::Variables,
         },
         render::keys::{ClassKeys, KeyCatalog, Slip, lagging_keys},
     },
     identity::{ObjectIdentity, RBAC_GROUP},
-    names::{GUARDED_PREFIX, HOME_LABEL, POD_SECURITY_LABEL},
+    names::{GUARDED_PREFIX, HOME_LABEL, POD_SECURITY_LABEL, TEAM_LABEL},
     scope::HomeState,
 };
 
@@ -32,8 +33,8 @@ pub(crate) struct Keys {
     pub(crate) bad_values: Vec<BadValue>,
     /// What no message may quote.
     pub(crate) secrets: SecretValues,
-    /// The keys that look mistyped (class.md C123).
-    pub(crate) slips: Vec<Slip>,
+    /// A sentence for each key, and each input of the team, that looks mistyped (class.md C123, C155).
+    pub(crate) slips: Vec<String>,
     /// The level of Pod Security that the namespace enforces.
     pub(crate) pod_security: Option<String>,
     /// The home of a claimed namespace.
@@ -49,6 +50,7 @@ impl Keys {
         managed: Managed<'_>,
         requested: Option<&CompiledClass<'static>>,
         of_requested: Vec<BadValue>,
+        classes_of_team: &[String],
     ) -> Self {
         let Managed { namespace, target, class, .. } = managed;
         let today = managed.today();
@@ -73,7 +75,11 @@ impl Keys {
             unchanged,
             bad_values: bad_values.into_iter().map(with_cause).collect(),
             secrets: SecretValues::of(class.into_iter().chain(requested), &today),
-            slips: slips(managed),
+            slips: slips(managed)
+                .iter()
+                .map(ToString::to_string)
+                .chain(unread_inputs(managed, classes_of_team))
+                .collect(),
             pod_security: target.labels.get(POD_SECURITY_LABEL).cloned(),
             home: home.cloned(),
             home_state: target.home,
@@ -92,12 +98,12 @@ fn compare(Managed { settings, observed, .. }: Managed<'_>, today: &Variables<'_
         if is_current {
             continue;
         }
-        let Ok(variable) = Variable::parse(key) else { continue };
+        let Some(variable) = Variable::of_record(key) else { continue };
         if variable == Variable::ClassName || !settings.guarded.trusts(&variable) {
             continue;
         }
 
-        if today.get(&variable) == Some(value) {
+        if today.get(&variable) == Some(value) || today.missing_team(&variable).is_some() {
             unchanged.insert(key.clone(), value.clone());
         } else {
             has_changed = true;
@@ -128,13 +134,31 @@ fn grants_with_lagging_keys(
         let is_emptied = |key: &str| {
             item.variables_read().any(|variable| variable.key() == Some(key) && today.get(variable) == Some(""))
         };
-        let key =
-            item.variables_read().filter_map(Variable::key).find(|key| lagging.contains(key) && !is_emptied(key))?;
+        let of_team =
+            item.variables_read().any(|read| matches!(read, Variable::TeamValue(_)) && today.get(read).is_some());
+        let mut keys = item.variables_read().filter_map(Variable::key).chain(of_team.then_some(TEAM_LABEL));
+        let key = keys.find(|key| lagging.contains(key) && !is_emptied(key))?;
         Some((grant, key.to_owned()))
     };
     let recorded = managed.inventory().map(InventoryEntry::identity);
     let desired = rendering.desired.iter().map(|object| object.identity.clone());
     recorded.chain(desired).filter(|identity| identity.group == RBAC_GROUP).filter_map(with_lagging_key).collect()
+}
+
+/// The inputs of its team that none of the team's classes reads.
+fn unread_inputs(Managed { catalog, lookups, target, class, .. }: Managed<'_>, classes: &[String]) -> Vec<String> {
+    let Some((team, class)) = team_of(target.labels).and_then(|name| lookups.teams.get(name)).zip(class) else {
+        return Vec::new();
+    };
+    if classes.is_empty() || team.inputs().all(|input| class.input_type(input).is_some()) {
+        return Vec::new();
+    }
+
+    let classes: Vec<&str> = classes.iter().map(String::as_str).chain([class.name()]).collect();
+    let parts: BTreeSet<String> = classes.iter().flat_map(|class| catalog.included_in(class)).collect();
+    let compiled = parts.iter().filter_map(|part| catalog.parsed(&*catalog.get(part)?).compiled.ok());
+    let keys: Vec<_> = compiled.map(|class| ClassKeys::of(&class)).collect();
+    KeyCatalog::from_iter(&keys).unread_inputs(team, &classes).into_iter().map(|unread| unread.words).collect()
 }
 
 /// Finds the mistyped keys from the caches alone.

@@ -49,7 +49,8 @@ struct RequestedClass {
 
 impl Wanted<'_> {
     /// The input of a pass.
-    pub fn situation(&self, lookups: &Lookups<'_>, runtime: RuntimeFacts, now: Timestamp) -> Situation {
+    pub fn situation(&self, lookups: &Lookups<'_>, mut runtime: RuntimeFacts, now: Timestamp) -> Situation {
+        let classes_of_team = std::mem::take(&mut runtime.classes_of_team);
         let Self { catalog, settings, subject, target, .. } = *self;
         let latest = self.latest();
         let requested = self.render_requested(lookups, latest.as_deref());
@@ -85,7 +86,9 @@ impl Wanted<'_> {
             observed: &observed,
             class,
         });
-        let keys = managed.map(|managed| Keys::of(managed, self.class(), requested.bad_values)).unwrap_or_default();
+        let keys = managed
+            .map(|managed| Keys::of(managed, self.class(), requested.bad_values, &classes_of_team))
+            .unwrap_or_default();
         let leftovers = managed.map(Leftovers::of).unwrap_or_default();
 
         let created = subject.namespace.and_then(|namespace| Some(namespace.creation_timestamp()?.0));
