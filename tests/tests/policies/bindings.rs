@@ -97,6 +97,7 @@ async fn c153_a_team_and_the_label_that_names_it_need_the_verb_on_all_bindings()
     let manager = stage.editor("manager").await?;
     let name = stage.namespace_with("pay", json!({})).await?;
     manager.may_manage(&[&name]).await?;
+    manager.may(&["create", "patch", "delete"], "nsclass.io", "namespaceteams", &[]).await?;
     let team = json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceTeam", "metadata": { "name": name }, "spec": {} });
     let says = ["manage on all NamespaceClassBindings"];
 

@@ -77,7 +77,7 @@ fn c156_a_team_that_the_files_lack_is_not_checked() {
     let old = CLASS.to_owned() + &shop("");
 
     expect(&old, &old.replace("name: edit", "name: view"), LOSSES, 2, "NamespaceTeam heron is not in the files");
-    expect(&old, &old, ALL, 0, PASSED);
+    expect(&old, &old, LOSSES, 2, "it cannot be applied in shop (TeamNotFound)");
 }
 
 #[test]

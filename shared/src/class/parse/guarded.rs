@@ -103,7 +103,8 @@ mod tests {
             (".Namespace.Annotations.kubernetes.io/metadata.name", false),
             (".Namespace.Labels.owner", false),
             (".Namespace.Labels.xvar.nsclass.io/team", false),
-            (".Namespace.Labels.nsclass.io/team", false),
+            (".Namespace.Labels.nsclass.io/team", true),
+            (".Namespace.Annotations.nsclass.io/team", false),
         ] {
             assert_eq!(guarded.trusts(&Variable::parse(name).unwrap()), trusted, "{name}");
         }

@@ -332,7 +332,9 @@ impl<'t> CompiledItem<'t> {
 
     /// Two items with the same key and the same target are the same object in every namespace.
     pub(in crate::class) fn static_key(&self) -> Option<impl Ord + Hash> {
-        Some((self.name.as_ref()?, &self.gvk.kind, &self.gvk.group, self.list.holders().collect::<Vec<_>>()))
+        // A list is the same whether an item reads its key or the input of that name.
+        let keys = self.list.holders().filter(|holder| !matches!(holder, Variable::TeamValue(_)));
+        Some((self.name.as_ref()?, &self.gvk.kind, &self.gvk.group, keys.collect::<Vec<_>>()))
     }
 }
 

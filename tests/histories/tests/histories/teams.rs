@@ -129,6 +129,7 @@ impl World {
             Event::LoseBinding => {
                 self.operator.change_leader();
                 self.server().binding = None;
+                self.server().objects.values_mut().for_each(|object| object.is_restored = true);
             }
         }
 
