@@ -6,7 +6,7 @@ use nsclass_shared::names::{FIELD_MANAGER, MANAGED_LABEL};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use super::{Drift, Fleet, Past, Snapshot};
+use super::{Drift, Fault, Fleet, Past, Snapshot};
 
 /// These kinds come first in `kinds.yaml`.
 const KINDS_WITH_KEYS: usize = 2;
@@ -21,7 +21,8 @@ impl Fleet<'_> {
         for (tenant, index, _) in self.all_objects().filter(|(_, index, _)| *index < KINDS_WITH_KEYS) {
             let name = self.world.name(&tenant.short);
             // Without repair, a restored object that no edit has reached counts as the team's replacement (C34, C40).
-            if tenant.past == Past::Restored && self.classes[tenant.class].drift != Drift::Repair {
+            let is_restored = tenant.past == Past::Restored || tenant.fault == Fault::Restored;
+            if is_restored && self.classes[tenant.class].drift != Drift::Repair {
                 continue;
             }
             let object = released.object(&name, index);
