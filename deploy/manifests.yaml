@@ -1693,6 +1693,13 @@ spec:
                 - Delete
                 - Orphan
                 type: string
+              overrides:
+                description: The amounts that the annotations under `quota.nsclass.io/`
+                  and `limits.nsclass.io/` have changed. Each entry has the `kind`
+                  and `name` of the object, and the name of the `amount`. It can also
+                  have `value`, unless the amount is removed; `classValue`, if the
+                  class has that amount; and `until`.
+                x-kubernetes-preserve-unknown-fields: true
               requestedClass:
                 description: The class that the namespace requests with its label
                   `nsclass.io/name`.
@@ -1914,6 +1921,22 @@ spec:
                       minItems: 1
                       type: array
                       x-kubernetes-list-type: atomic
+                    max:
+                      anyOf:
+                      - {}
+                      - {}
+                      description: The largest value of an integer or a quantity.
+                        It does not limit overrides.
+                      maxLength: 4096
+                      x-kubernetes-int-or-string: true
+                    min:
+                      anyOf:
+                      - {}
+                      - {}
+                      description: The smallest value of an integer or a quantity.
+                        It does not limit overrides.
+                      maxLength: 4096
+                      x-kubernetes-int-or-string: true
                     required:
                       description: Whether each namespace must have the key. A required
                         string must not be empty, and a required list can be. A required

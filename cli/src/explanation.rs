@@ -13,10 +13,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result};
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_runtime::read_teams;
-use nsclass_shared::class::parse::team::{Absence, team_of};
+use nsclass_shared::{
+    class::parse::team::{Absence, team_of},
+    names::HOME_LABEL,
+};
 
 use crate::preview::{
-    classes::{Classes, Environment},
+    classes::{Classes, Environment, budgets},
     reader::{Operator, Reader},
 };
 use look::{Seen, look};
@@ -47,5 +50,10 @@ pub(crate) async fn read(
         reader.lacking_rights.get_or_insert_default().push("get namespaceteams".to_owned());
     }
     environment.teams = teams.into();
+
+    // Whoever may not read the home still sees in the binding what its budget refuses.
+    if let Some(home) = seen.namespace.as_ref().and_then(|namespace| namespace.labels().get(HOME_LABEL)) {
+        environment.budgets = budgets(&reader.namespaces(Some(home)).await.unwrap_or_default());
+    }
     Ok((seen, classes, environment))
 }

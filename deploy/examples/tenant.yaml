@@ -1,4 +1,4 @@
-# The class of docs/everyday.md. Whatever an admin changes for one namespace is an input: its groups, its quota and its
+# The class of docs/everyday.md. What differs between teams is an input: the groups, the quota and the
 # level of Pod Security. The Secret platform/metrics-token must exist.
 #
 #   kubectl label namespace shop nsclass.io/name=tenant --field-manager=nsclass

@@ -104,6 +104,11 @@ pub const SELECTED_ANNOTATION: &str = "nsclass.io/selected";
 /// new pods without it (class.md C67).
 pub const PROTECTED_LABEL: &str = "nsclass.io/protected";
 
+/// Prefix of the annotations on a namespace that override amounts. The rest is the name of a quota (class.md C157).
+pub const QUOTA_PREFIX: &str = "quota.nsclass.io/";
+/// The same for a LimitRange.
+pub const LIMITS_PREFIX: &str = "limits.nsclass.io/";
+
 /// Label on a namespace: the `NamespaceTeam` whose values its inputs have (class.md C153).
 pub const TEAM_LABEL: &str = "nsclass.io/team";
 

@@ -3,6 +3,7 @@
 mod guards;
 mod homes;
 mod life;
+mod overrides;
 mod pipeline;
 mod teams;
 mod together;

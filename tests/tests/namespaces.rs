@@ -11,6 +11,7 @@ mod kyverno;
 mod mistakes;
 mod move_in;
 mod network;
+mod overrides;
 mod past;
 mod plan;
 mod recovery;

@@ -4,6 +4,7 @@
 //! - A **slip** is a label or annotation that looks meant for the class but has no effect, such as a misspelled key.
 //! - A **bad value** is a value that the class reads but does not accept.
 //! - A key that was copied from the home is changed, which the operator undoes.
+//! - An override is bad, or names no item.
 //! - An exception names no object that the class could give, or its time cannot be read or is over.
 //!
 //! This is not a [`Validator`](crate::validator::Validator), because it must be unable to deny a request.
@@ -17,6 +18,7 @@ use nsclass_shared::{
         render::{
             exception::{UnmatchedException, passed_ends, unreadable_ends},
             keys::{KeyCatalog, Slip, inherited_keys},
+            overrides::Overrides,
         },
     },
     config::Settings,
@@ -187,7 +189,11 @@ fn find_mistakes(
     mistakes.extend(catalog.unmatched_exceptions(class, namespace, annotations).into_iter().map(Mistake::Exception));
     let ends = [unreadable_ends(annotations), passed_ends(annotations, jiff::Timestamp::now())];
     mistakes.extend(ends.into_iter().flatten().map(Mistake::EndOfException));
-    let unknown_keys = catalog.unknown_keys(class, labels, annotations, &settings.guarded);
+    let overrides = Overrides::of(annotations, jiff::Timestamp::now());
+    let bad_overrides = catalog.bad_overrides(class, &overrides, &variables, &settings.guarded);
+    mistakes.extend(bad_overrides.iter().map(|bad| Mistake::BadValue(bad.to_string())));
+    let mut unknown_keys = catalog.unknown_keys(class, labels, annotations, &settings.guarded);
+    unknown_keys.extend(catalog.unmatched_overrides(class, namespace, &overrides));
     mistakes.extend(unknown_keys.into_iter().map(|unknown| Mistake::UnknownKey(unknown.words)));
     mistakes
 }

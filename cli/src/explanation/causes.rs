@@ -109,6 +109,11 @@ pub(super) fn typos(
     typos.extend(
         unread_keys.iter().filter_map(Variable::key).map(|key| format!("its class does not read the key {key}")),
     );
+    if let Some(class) = class_of(namespace) {
+        let unmatched =
+            classes.keys().catalog().unmatched_overrides(class, &namespace.name_any(), &classes.overrides(namespace));
+        typos.extend(unmatched.into_iter().map(|unmatched| unmatched.words));
+    }
     typos.dedup();
     typos
 }

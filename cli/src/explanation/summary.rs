@@ -11,7 +11,7 @@ use nsclass_reconcile::{
     object::{Desired, Failure},
 };
 use nsclass_shared::{
-    api::{BindingStatus, Exception, InventoryEntry, Revision, conditions, get_condition},
+    api::{BindingStatus, Exception, InventoryEntry, Override, Revision, conditions, get_condition},
     class::{
         parse::{
             CompiledClass,
@@ -72,6 +72,7 @@ pub(crate) struct Explanation {
     /// The items of its class that give it no object.
     pub(crate) skipped: Vec<Skipped>,
     pub(crate) exceptions: Vec<Exception>,
+    pub(crate) overrides: Vec<Override>,
     /// What the operator could not do now.
     pub(crate) failures: Vec<Failure>,
     pub(crate) claims: Claims,
@@ -114,7 +115,7 @@ impl Explanation {
             "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
             "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": notes,
             "halt": self.halt, "claims": self.claims, "exceptions": self.exceptions, "access": self.access, "quotas": self.quotas,
-            "guardrails": self.guardrails, "team": self.team,
+            "guardrails": self.guardrails, "team": self.team, "overrides": self.overrides,
             "inputs": self.inputs.iter().map(input).collect::<Value>(),
             "objects": self.objects.iter().map(object).collect::<Value>(),
             "failures": self.failures.iter().map(failure).collect::<Value>(),
@@ -236,6 +237,7 @@ impl Seen {
             objects,
             skipped,
             exceptions: exceptions.unwrap_or_default(),
+            overrides: status.map(|status| status.overrides.clone()).unwrap_or_default(),
             failures: simulation.map(|simulation| simulation.failures).unwrap_or_default(),
             events: self.events,
             claims: Claims::of(namespace, home.as_ref(), classes.rules()),

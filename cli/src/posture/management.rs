@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use kube::{ResourceExt, api::DynamicObject};
 use nsclass_reconcile::{catalog::class_of, class::status::NamespaceSummary};
 use nsclass_shared::{
-    api::{Exception, ExceptionState},
+    api::{Exception, ExceptionState, Override},
     config::Settings,
     reason::Reason,
     scope::{Verdict, WatchedNamespace},
@@ -38,6 +38,7 @@ pub(super) struct Binding {
     requested_class: String,
     namespace_uid: String,
     pub(super) exceptions: Vec<Exception>,
+    pub(super) overrides: Vec<Override>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -60,6 +61,7 @@ impl Binding {
             requested_class: String::new(),
             namespace_uid: String::new(),
             exceptions: Vec::new(),
+            overrides: Vec::new(),
         };
         let Ok(binding) = reader::binding(object) else { return summary };
 
@@ -74,6 +76,7 @@ impl Binding {
             .exceptions
             .retain(|exception| matches!(exception.state, ExceptionState::Active | ExceptionState::Ending));
         summary.exceptions = status.exceptions;
+        summary.overrides = status.overrides;
         summary.requested_class = status.requested_class;
         summary.namespace_uid = status.observed_namespace_uid;
         summary

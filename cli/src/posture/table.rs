@@ -7,6 +7,7 @@ use k8s_openapi::api::rbac::v1::{RoleRef, Subject};
 use kube::ResourceExt;
 use nsclass_reconcile::catalog::class_of;
 use nsclass_shared::{
+    api::Override,
     class::parse::team::team_of,
     scope::WatchedNamespace,
     text::{counted, first_few},
@@ -70,6 +71,7 @@ pub(crate) struct Row {
     #[serde(skip)]
     pub(super) labels: BTreeMap<String, String>,
     exceptions: Option<Vec<String>>,
+    overrides: Option<Vec<Override>>,
     limit_ranges: Option<Vec<LimitRange>>,
     role_bindings: Option<Vec<RoleBinding>>,
 }
@@ -101,6 +103,10 @@ impl Row {
             let with_ends = exceptions.iter().map(|exception| format!("{}{}", exception.object, exception.end()));
             verdicts.notes.push(format!("exception for {}", first_few(with_ends, ", ")));
         }
+        let overrides = binding.map(|binding| binding.overrides.clone()).unwrap_or_default();
+        if !overrides.is_empty() {
+            verdicts.notes.push(format!("override: {}", first_few(&overrides, ", ")));
+        }
         if state == State::Readiness(Failing) {
             verdicts.notes.extend(binding.map(|binding| format!("fails with {}", binding.reason)));
         }
@@ -126,6 +132,7 @@ impl Row {
                 .bindings
                 .is_some()
                 .then(|| exceptions.into_iter().map(|exception| exception.object).collect()),
+            overrides: management.bindings.is_some().then_some(overrides),
             limit_ranges: objects.limit_ranges.in_namespace(&name).map(|all| all.iter().map(limit_range).collect()),
             role_bindings: objects.role_bindings.in_namespace(&name).map(|all| all.iter().map(role_binding).collect()),
             name,

@@ -15,7 +15,7 @@ pub(crate) use nsclass_reconcile::catalog::class_of;
 use nsclass_reconcile::{
     catalog::{Catalog, ClassSnapshot, ParsedClass, class_after_deletion, class_label, selecting},
     claims::{Home, Rules},
-    namespace::{Lookups, RuntimeFacts, Situation, Subject, Version, Wanted},
+    namespace::{Lookups, RuntimeFacts, Situation, Subject, Target, Version, Wanted},
 };
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition},
@@ -29,11 +29,11 @@ use nsclass_shared::{
             template::Variable,
             variables::Variables,
         },
-        render::{exception::Exceptions, keys::Slip},
+        render::{exception::Exceptions, keys::Slip, overrides::Overrides},
     },
     config::Settings,
     kinds::Kinds,
-    names::{CLASS_LABEL, SELECTED_ANNOTATION},
+    names::{BUDGET_ANNOTATION, CLASS_LABEL, HOME_LABEL, SELECTED_ANNOTATION},
     reason::Reason,
     scope::{Selector, Verdict, WatchedNamespace},
 };
@@ -60,6 +60,8 @@ pub(crate) struct Environment {
     pub(crate) roles: KnownRoles,
     /// The teams before any change.
     pub(crate) teams: Arc<Teams>,
+    /// By home.
+    pub(crate) budgets: BTreeMap<String, String>,
     pub(crate) now: Timestamp,
 }
 
@@ -165,6 +167,12 @@ impl<'a> Classes<'a> {
             sources: &self.environment.sources,
             annotations: namespace.annotations(),
             teams: &self.teams,
+            budget: namespace
+                .labels()
+                .get(HOME_LABEL)
+                .and_then(|home| self.environment.budgets.get(home))
+                .map(String::as_str),
+            now: self.environment.now,
             definition_is_going: false,
         }
     }
@@ -270,6 +278,10 @@ impl<'a> Classes<'a> {
             .in_namespace(&namespace.name_any())
     }
 
+    pub(crate) fn overrides(&self, namespace: &WatchedNamespace) -> Overrides {
+        Target::of(namespace, None).overrides(&self.lookups(namespace))
+    }
+
     pub(crate) fn is_reserved(&self, namespace: &WatchedNamespace) -> bool {
         self.environment.settings.is_reserved(&namespace.name_any())
     }
@@ -307,7 +319,7 @@ impl<'a> Classes<'a> {
         let unlicensed = ready.filter(|ready| ready.reason == Reason::LicenceRequired.as_str());
         let runtime =
             RuntimeFacts { unlicensed: unlicensed.map(|ready| ready.message.clone()), ..RuntimeFacts::default() };
-        wanted.situation(&self.lookups(namespace), runtime, environment.now)
+        wanted.situation(&self.lookups(namespace), runtime)
     }
 
     /// The reconciles of such a namespace, before their first step.
@@ -375,6 +387,18 @@ pub(super) fn is_behind(class: &DynamicObject) -> bool {
             get_condition(&status.conditions, conditions::ACCEPTED).is_some_and(|accepted| accepted.status == "False");
         status.rollout.is_some() || (is_refused && status.revision.is_some())
     })
+}
+
+/// The budgets of the homes among these namespaces. A later version of a namespace replaces an earlier one.
+pub(crate) fn budgets<'n>(namespaces: impl IntoIterator<Item = &'n WatchedNamespace>) -> BTreeMap<String, String> {
+    let mut budgets = BTreeMap::new();
+    for namespace in namespaces {
+        match namespace.annotations().get(BUDGET_ANNOTATION) {
+            Some(budget) => budgets.insert(namespace.name_any(), budget.clone()),
+            None => budgets.remove(&namespace.name_any()),
+        };
+    }
+    budgets
 }
 
 /// The namespace with another class label.

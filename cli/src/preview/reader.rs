@@ -183,6 +183,7 @@ impl Reader {
         Ok(Environment {
             roles: KnownRoles::default(),
             teams: Arc::default(),
+            budgets: BTreeMap::new(),
             settings,
             kinds: Box::new(self.kinds.clone()),
             sources,

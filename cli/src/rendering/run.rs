@@ -36,11 +36,12 @@ use nsclass_shared::{
             RenderedItems, RenderedObject,
             exception::{self, Exceptions},
             keys::classes_that_read_keys,
+            overrides::Overrides,
         },
     },
     config::{Config, Settings},
     identity::Gvk,
-    names::{CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, GUARDED_PREFIX, TEAM_LABEL},
+    names::{CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, GUARDED_PREFIX, HOME_LABEL, TEAM_LABEL},
     scope::WatchedNamespace,
     text::nearest,
 };
@@ -51,7 +52,10 @@ use crate::{
     alike,
     input::{self, Document, copied_gate_label, namespace_mistakes, schema},
     output::{Output, Style},
-    preview::keys::{ReadKeys, SCHEMAS, mistyped_class_label},
+    preview::{
+        classes::budgets,
+        keys::{ReadKeys, SCHEMAS, mistyped_class_label},
+    },
 };
 
 #[derive(Default)]
@@ -85,6 +89,7 @@ pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, o
         catalog: &catalog,
         keys: ReadKeys::of(&catalog),
         teams: &input::teams(input.teams.values()),
+        budgets: &budgets(input.namespaces.iter().map(|(namespace, _)| namespace)),
         only_class: if mode.is_validate() { None } else { input.only_class() },
         out,
         outcome: RenderOutcome::default(),
@@ -143,6 +148,7 @@ struct Run<'a> {
     catalog: &'a ClassSnapshot,
     keys: ReadKeys,
     teams: &'a Teams,
+    budgets: &'a BTreeMap<String, String>,
     only_class: Option<&'a str>,
     out: &'a Output,
     outcome: RenderOutcome,
@@ -287,17 +293,23 @@ impl<'a> Run<'a> {
             sources: &BTreeMap::new(),
             annotations: namespace.annotations(),
             teams: self.teams,
+            budget: namespace.labels().get(HOME_LABEL).and_then(|home| self.budgets.get(home)).map(String::as_str),
+            now: jiff::Timestamp::now(),
             definition_is_going: false,
         };
         let Ok(version) = Version::of::<Infallible>(catalog, &|_, _| Ok(None), settings, class.name(), target);
         let mut rendered = version.rendered(target, &lookups, settings);
-        let exceptions = Exceptions::of(target.labels, lookups.annotations, jiff::Timestamp::now());
+        let exceptions = Exceptions::of(target.labels, lookups.annotations, lookups.now);
         for problem in exception::unreadable_ends(lookups.annotations) {
             self.error(&format!("{}{prefix}{problem}", self.place(document, Some(EXCEPT_UNTIL_ANNOTATION))));
         }
         let excepted_objects = take_exceptions(&mut rendered, name, &exceptions);
         for object in excepted_objects {
             self.note(&format!("{place}{prefix}{object} is an exception in this namespace"));
+        }
+
+        for bad in rendered.overridden.iter().filter_map(|overridden| overridden.result.as_ref().err()) {
+            self.error(&format!("{}{prefix}{bad}", self.place(document, Some(&bad.key))));
         }
 
         let variables = target.variables(&lookups, class.name());
@@ -394,7 +406,9 @@ impl<'a> Run<'a> {
         for slip in self.keys.slips(name, namespace, guarded) {
             warn(slip.key.key().unwrap_or_default(), &slip.to_string());
         }
-        for unknown in self.keys.unknown(name, namespace, guarded) {
+        let overrides = Overrides::of(namespace.annotations(), jiff::Timestamp::now());
+        let unmatched = self.keys.catalog().unmatched_overrides(name, &namespace.name_any(), &overrides);
+        for unknown in self.keys.unknown(name, namespace, guarded).into_iter().chain(unmatched) {
             warn(&unknown.key, &unknown.words);
         }
         for exception in self.keys.unmatched_exceptions(name, namespace) {
@@ -495,6 +509,7 @@ fn take_exceptions(rendered: &mut RenderedItems, namespace: &str, exceptions: &E
         }
         !is_excepted
     };
+    rendered.overridden.retain(|it| stays(&it.of_class.gvk, &it.of_class.name));
     rendered.objects.retain(|object| {
         object.manifest["metadata"].get("namespace").is_some_and(|stated| stated != namespace)
             || stays(&object.gvk, &object.name)

@@ -2,6 +2,7 @@
 
 mod assumptions;
 mod guardrails;
+mod overrides;
 mod sources;
 mod teams;
 

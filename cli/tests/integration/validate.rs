@@ -363,3 +363,22 @@ fn c155_a_mistake_in_a_team_fails_with_its_line() {
         assert!(code == 1 && said.contains(words), "{said}");
     }
 }
+
+#[test]
+fn c159_a_bad_or_mistyped_override_fails_with_its_line() {
+    let quota =
+        "    - { apiVersion: v1, kind: ResourceQuota, metadata: { name: compute }, spec: { hard: { pods: 1 } } }\n";
+    let class = CLASS.to_owned() + quota;
+    let validate =
+        |lines: &str| nsclass(&[("c.yaml", &class), ("n.yaml", &format!("{NAMESPACE}    {lines}\n"))], "validate -f .");
+
+    assert_eq!(validate("quota.nsclass.io/compute: pods=2").0, 0);
+    assert_eq!(validate("quota.nsclass.io/compute: pods=2\n    quota.nsclass.io/old: pods=2").0, 0);
+    for (line, words) in [
+        ("quota.nsclass.io/compute: pods=lots", r#""pods=lots" has no valid value"#),
+        ("quota.nsclass.io/compte: pods=2", "did you mean quota.nsclass.io/compute?"),
+    ] {
+        let (code, said) = validate(line);
+        assert!(code == 1 && said.contains("n.yaml:9") && said.contains(words), "{said}");
+    }
+}

@@ -1,6 +1,9 @@
 //! The state of the home of a claimed namespace (class.md C112). A **home** is the namespace in which a team creates its
 //! `NamespaceClaim`s.
 
+use std::sync::Arc;
+
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{
     Api, Resource, ResourceExt,
@@ -11,8 +14,8 @@ use nsclass_reconcile::{
     claims::{home_state, is_home},
 };
 use nsclass_shared::{
-    class::render::keys::inherited_keys,
-    names::{FIELD_MANAGER, HOME_LABEL, INHERITED_ANNOTATION},
+    class::render::{keys::inherited_keys, overrides::Overrides},
+    names::{BUDGET_ANNOTATION, FIELD_MANAGER, HOME_LABEL, INHERITED_ANNOTATION},
     scope::{HomeState, Verdict},
     suspension::is_suspended,
     text::first_few,
@@ -41,6 +44,24 @@ pub(super) async fn state(context: &Context, member: Option<&WatchedNamespace>) 
     let rule = context.scope.handle().load().rule().clone();
     let is_in_scope = home.as_ref().is_some_and(|home| rule.judge(name, home.labels()) == Verdict::InScope);
     Ok(home_state(member, home.as_ref(), is_in_scope && !has_other_instance(context, name)))
+}
+
+/// The budget of the home. It is read only if an override of the namespace removes an amount (class.md C159).
+pub(super) async fn budget(
+    context: &Context,
+    member: Option<&WatchedNamespace>,
+) -> Result<Option<String>, kube::Error> {
+    let removes =
+        |member: &&WatchedNamespace| Overrides::of(member.annotations(), Timestamp::now()).removes_an_amount();
+    let name =
+        member.filter(removes).and_then(|member| member.labels().get(HOME_LABEL)).filter(|name| !name.is_empty());
+    let Some(name) = name else { return Ok(None) };
+
+    match Api::<Namespace>::all(context.client.clone()).get_metadata(name).await {
+        Ok(home) => Ok(home.annotations().get(BUDGET_ANNOTATION).cloned()),
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
+        Err(error) => Err(error),
+    }
 }
 
 /// Makes the copied keys its own, if a namespace has lost the label of its home. The periodic pass repeats a write that
@@ -73,7 +94,10 @@ pub(super) async fn release_keys(context: &Context, name: &str) {
 /// Enqueues the claimed namespaces of a home that has changed, or whose binding has, unless it is served as before.
 pub(crate) fn on_change(context: &Context, home: &str) {
     for (member, was_served) in context.homes.members(home) {
-        if !was_served || !is_served(context, home) {
+        // Its overrides can depend on the budget.
+        let has_overrides =
+            |member: Arc<WatchedNamespace>| !Overrides::of(member.annotations(), Timestamp::now()).is_empty();
+        if !was_served || !is_served(context, home) || context.namespace(&member).is_some_and(has_overrides) {
             context.namespace_queue.add(&member);
         }
     }

@@ -126,10 +126,12 @@ pub(super) async fn observe(
         classes_of_team: team.map(|team| context.teams.classes(team)).unwrap_or_default(),
     };
 
+    let budget = home::budget(context, namespace.as_ref().filter(|_| scope == Verdict::InScope)).await?;
+    let lookups = inputs.lookups(&teams, budget.as_deref(), now());
     // Rendering must know which IP ranges the API server has refused in earlier reconciles.
-    let kinds = Refusing(inputs.lookups(&teams).kinds, context.retry_state.ranges(name));
-    let lookups = Lookups { kinds: &kinds, ..inputs.lookups(&teams) };
-    Ok(wanted.with_labels(&inputs.labels).with_home(home).situation(&lookups, runtime, now()))
+    let kinds = Refusing(lookups.kinds, context.retry_state.ranges(name));
+    let lookups = Lookups { kinds: &kinds, ..lookups };
+    Ok(wanted.with_labels(&inputs.labels).with_home(home).situation(&lookups, runtime))
 }
 
 /// Why the namespace must wait for a licence, or `None` if it does not have to wait.

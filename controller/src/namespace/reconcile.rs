@@ -11,9 +11,11 @@ use nsclass_reconcile::{
     namespace::{Basis, Intent, Progress, Report, Requeue},
 };
 use nsclass_shared::{
+    api::Override,
     api::{BindingStatus, NamespaceClassBinding, conditions, get_condition},
     backoff::random,
     scope::Verdict,
+    text::first_few,
 };
 use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
@@ -327,7 +329,7 @@ fn schedule_next_reconcile(
             schedule_check(context, name);
         }
     }
-    if let Some(end) = finished.pass.next_end_of_exception() {
+    if let Some(end) = finished.pass.next_end() {
         reconcile_at(context, name, end);
     }
 }
@@ -410,6 +412,14 @@ fn report_changes(context: &Context, name: &str, pass: &Progress, report: &Repor
     for entry in pass.expired_exceptions() {
         let note = format!("the time of the exception {entry} is over, so its object is no longer exempt");
         context.events.warn_of_namespace(name, "ExceptionEnded", &note);
+    }
+    let ended = first_few(pass.expired_overrides().map(Override::subject), ", ");
+    if !ended.is_empty() {
+        context.events.warn_of_namespace(
+            name,
+            "OverrideEnded",
+            &format!("the time of the override for {ended} is over"),
+        );
     }
     for (object, why) in &report.kept_with_data {
         let note = format!(

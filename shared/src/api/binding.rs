@@ -174,6 +174,12 @@ pub struct BindingStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]
     #[schemars(schema_with = "fields_schema")]
     pub exceptions: Vec<Exception>,
+    /// The amounts that the annotations under `quota.nsclass.io/` and `limits.nsclass.io/` have changed. Each entry has the
+    /// `kind` and `name` of the object, and the name of the `amount`. It can also have `value`, unless the amount is removed;
+    /// `classValue`, if the class has that amount; and `until`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]
+    #[schemars(schema_with = "fields_schema")]
+    pub overrides: Vec<super::Override>,
     /// Set while a namespace with the label `nsclass.io/protected` changes its class, until it has the new guardrails
     /// or loses the label.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -34,6 +34,12 @@ pub struct InputSpec {
     #[serde(rename = "enum", default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1, max = MAX_DECLARATIONS), extend("x-kubernetes-list-type" = "atomic"))]
     pub enum_: Vec<Literal>,
+    /// The smallest value of an integer or a quantity. It does not limit overrides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub min: Option<Literal>,
+    /// The largest value of an integer or a quantity. It does not limit overrides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max: Option<Literal>,
 }
 
 /// What the value of an input must be.

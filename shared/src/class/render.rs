@@ -17,6 +17,7 @@ mod lists;
 mod object;
 mod only_optional;
 pub mod outline;
+pub mod overrides;
 mod peers;
 pub mod skipped;
 pub mod unknown_keys;
@@ -73,6 +74,8 @@ pub struct RenderedItems {
     pub unnamed_grants: BTreeSet<(GroupKind, String)>,
     /// The grants in `objects` that lack a subject or a rule, because an element of a list is not valid.
     pub left_out: Vec<Withheld>,
+    /// Those of the `objects` for which the namespace has overrides, after [`RenderedItems::apply_overrides`].
+    pub overridden: Vec<overrides::Overridden>,
 }
 
 /// An item as rendered for a namespace, without the operator's labels and annotations.

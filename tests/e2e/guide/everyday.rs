@@ -79,15 +79,13 @@ impl Admin {
         let cpu = r"kubectl get quota -n shop -o jsonpath='{..spec.hard.requests\.cpu}'";
         self.follow("Raise a quota for a weekend").await?;
         self.sees(cpu, "64").await?;
-        says(
-            &self.reader.run("nsclass explain shop; nsclass audit shop").await?,
-            &["here until 2099", "compute until 2099"],
-        )?;
-        let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_secs(5);
-        let entry = format!("nsclass.io/except-until=ResourceQuota/compute={soon}");
-        self.reader.run(&format!("kubectl annotate namespace shop {entry} --overwrite")).await?;
+        for command in ["nsclass explain shop", "nsclass audit shop"] {
+            eventually(command, async || says(&self.reader.run(command).await?, &["64 in place of 4 until 2099"]))
+                .await?;
+        }
+        let in_git = blocks(section("Raise a quota for a weekend")?, "yaml").concat().replace("2099", "2020");
+        self.reader.run(&format!("kubectl patch namespace shop --type=merge -p '{in_git}'")).await?;
         self.sees(cpu, "16").await?;
-        self.sees("kubectl get events --field-selector reason=ExceptionEnded -o name | wc -l", "1").await?;
 
         self.follow("Give one namespace another level of Pod Security").await?;
         let levels = r"kubectl get ns canary shop -o jsonpath='{..labels.pod-security\.kubernetes\.io/enforce}'";
@@ -112,13 +110,22 @@ impl Admin {
         self.follow("Lift a policy for a while").await?;
         // A new quota proves that the operator has reconciled the namespace since the deletion.
         for cpu in ["17", "16"] {
-            self.reader.run(&format!("kubectl annotate namespace shop var.nsclass.io/cpu={cpu} --overwrite")).await?;
+            self.reader
+                .run(&format!(
+                    "kubectl annotate namespace shop quota.nsclass.io/compute=requests.cpu={cpu} --overwrite"
+                ))
+                .await?;
             self.sees(r"kubectl get quota -n shop -o jsonpath='{..spec.hard.requests\.cpu}'", cpu).await?;
         }
         self.sees(isolated, "canary").await?;
 
         self.follow("Put the policy back").await?;
-        self.sees(isolated, "canary shop").await
+        self.sees(isolated, "canary shop").await?;
+
+        let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_secs(8);
+        let entry = format!("nsclass.io/except-until=NetworkPolicy/same-namespace={soon}");
+        self.reader.run(&format!("kubectl annotate namespace shop {entry}")).await?;
+        self.sees("kubectl get events --field-selector reason=ExceptionEnded -o name | wc -l", "1").await
     }
 
     async fn remove_groups_during_rollout(&mut self) -> Result<()> {
@@ -157,8 +164,10 @@ impl Admin {
         ensure!(self.reader.run(explain).await.is_err(), "the team needs no further role");
 
         self.follow("Let a team see its rules").await?;
-        eventually(explain, async || says(&self.reader.run(explain).await?, &["cpu: \"16\"", "same-namespace"]))
-            .await?;
+        eventually(explain, async || {
+            says(&self.reader.run(explain).await?, &["is 16 in place of 4", "same-namespace"])
+        })
+        .await?;
         self.sees("kubectl auth can-i get nscb/canary --as dana --as-group shop-devs || true", "no").await
     }
 

@@ -293,8 +293,9 @@ impl Operator {
             let hash = server.entry(identity).and_then(|entry| entry.rendered_hash());
             hash.is_some_and(|hash| object.json["metadata"]["annotations"][RENDERED_ANNOTATION] != hash)
         });
-        let suspects: BTreeMap<_, _> =
-            changed.map(|(identity, _)| (identity.clone(), Suspect { seen: true, waits: false })).collect();
+        let missing = server.seen_deleted.iter().filter(|identity| !server.objects.contains_key(identity));
+        let reported = changed.map(|(identity, _)| identity).chain(missing);
+        let suspects: BTreeMap<_, _> = reported.map(|it| (it.clone(), Suspect { seen: true, waits: false })).collect();
         let reference = |identity: &_| ObjectRef { identity: Clone::clone(identity), version: "v1".into() };
 
         let (scope, has_suspects) = (self.verdict(namespace.as_ref()), !suspects.is_empty());
@@ -305,7 +306,15 @@ impl Operator {
         let Ok(wanted) = Wanted::of(&catalog, &history, &self.settings, subject);
         let (sources, annotations) =
             (&self.sources(), &namespace.as_ref().map(ResourceExt::annotations).cloned().unwrap_or_default());
-        let lookups = Lookups { kinds: &kinds, sources, annotations, teams: &self.teams, definition_is_going: false };
+        let lookups = Lookups {
+            kinds: &kinds,
+            sources,
+            annotations,
+            teams: &self.teams,
+            budget: None,
+            now: self.now,
+            definition_is_going: false,
+        };
         let unrecorded = marked().map(|it| it.0).filter(|it| server.entry(it).is_none()).map(reference).collect();
         let mut runtime = RuntimeFacts { suspects, unrecorded, ..RuntimeFacts::default() };
         if is_search_due || binding.is_some_and(|binding| damage(binding).is_some()) {
@@ -315,7 +324,7 @@ impl Operator {
                 .map(|(identity, object)| (reference(identity), object.live(identity)));
             runtime.search = Some(Search::Found(found.collect()));
         }
-        wanted.situation(&lookups, runtime, self.now)
+        wanted.situation(&lookups, runtime)
     }
 }
 

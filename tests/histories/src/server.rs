@@ -43,6 +43,8 @@ pub struct Server {
     pub deferred: Option<Arc<NamespaceClassBinding>>,
     /// Whether so many other namespaces wait that the leader defers bindings.
     pub is_busy: bool,
+    /// The objects whose deletion a watch has reported.
+    pub seen_deleted: Vec<ObjectIdentity>,
     /// Whether admission refuses every apply.
     pub denies_applies: bool,
     /// While a team holds the `spec` of each object: the one that the last apply wanted.

@@ -497,3 +497,23 @@ async fn c131_a_canary_has_not_tried_the_edit_of_its_exception() -> Result<()> {
     world.class("std", spec("2", "2")).await?;
     rolled_out(&world, "RolloutHalted", "has left an edited value out of the exception ConfigMap/a").await.map(drop)
 }
+
+#[tokio::test]
+async fn c131_a_canary_has_not_tried_an_edit_that_its_override_hides() -> Result<()> {
+    let world = Stage::open("c131-override").await?;
+    let spec = |pods: &str, secrets: &str| {
+        let spec = json!({ "hard": { "pods": pods, "secrets": secrets } });
+        let quota = json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "q" }, "spec": spec });
+        json!({ "resources": [quota], "rollout": rollout("0s") })
+    };
+    let class = world.class("std", spec("1", "1")).await?;
+    let canary = world.namespace("canary").of_class("std").label("var.nsclass.io/stage", "canary");
+    canary.annotation("quota.nsclass.io/q", "pods=9").create().await?;
+    world.namespace("prod").of_class("std").create().await?;
+    follows(&world, "canary", &class).await?;
+    follows(&world, "prod", &class).await?;
+
+    follows(&world, "prod", &world.class("std", spec("1", "2")).await?).await?;
+    world.class("std", spec("2", "2")).await?;
+    rolled_out(&world, "RolloutHalted", "out of the override for pods of ResourceQuota q").await.map(drop)
+}

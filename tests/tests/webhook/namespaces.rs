@@ -67,6 +67,30 @@ async fn a29_a_write_gets_warnings_about_the_slips_and_bad_values_that_it_introd
 }
 
 #[tokio::test]
+async fn a29_c159_a_write_gets_warnings_about_bad_and_mistyped_overrides() -> Result<()> {
+    let stage = Stage::open("a29-overrides").await?;
+    let spec = json!({ "limits": [{ "type": "Container", "default": { "memory": "256Mi" } }] });
+    let range = json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": { "name": "defaults" }, "spec": spec });
+    stage.class("team", json!({ "resources": [range] })).await?;
+    stage.namespace("shop").of_class("team").create().await?;
+    let write = async |key: &str, entries: &str| {
+        let uri = format!("{NAMESPACES}/{}?dryRun=All", stage.name("shop"));
+        warnings(stage.client(), Method::PATCH, uri, &json!({ "metadata": { "annotations": { key: entries } } })).await
+    };
+
+    for (key, entries, words) in [
+        ("limits.nsclass.io/default", "Container.max.memory=1Gi", "did you mean limits.nsclass.io/defaults?"),
+        ("limit.nsclass.io/defaults", "Container.max.memory=1Gi", "did you mean limits.nsclass.io/defaults?"),
+        ("limits.nsclass.io/defaults", "Container.max.memory=1GB", "has no valid value"),
+        ("limits.nsclass.io/defaults", "Container.max.memory=1Mi", "does not fit the other fields"),
+    ] {
+        eventually(words, async || says(&write(key, entries).await?, &[words])).await?;
+    }
+    assert_eq!(write("limits.nsclass.io/defaults", "Container.max.memory=1Gi").await?, "");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a29_only_keys_of_namespaces_with_a_class_are_sent_and_no_failure_refuses_them() -> Result<()> {
     let (cp, files) = (ControlPlane::exclusive().await?, ServingFiles::new()?);
     let (webhook, world) = (Webhook::start(&cp, &files, "").await?, World::new(&cp, "a29"));

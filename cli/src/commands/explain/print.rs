@@ -35,6 +35,7 @@ pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     if explanation.has_class() {
         table(&explanation.quotas, out)?;
     }
+    overrides(explanation, out)?;
 
     objects(explanation, out)?;
     skipped_items(explanation, out)?;
@@ -111,6 +112,13 @@ fn inputs(explanation: &Explanation, out: &mut Output) -> Result<()> {
         }
     }
     Ok(())
+}
+
+fn overrides(explanation: &Explanation, out: &mut Output) -> Result<()> {
+    if !explanation.overrides.is_empty() {
+        heading("Overrides", out)?;
+    }
+    explanation.overrides.iter().try_for_each(|entry| out.line(format!("  {}", one_line(&entry.to_string()))))
 }
 
 fn exceptions(explanation: &Explanation, out: &mut Output) -> Result<()> {

@@ -7,6 +7,7 @@
 //! ```
 //! Items are guesses. Only the proof decides which objects the class takes over.
 
+mod amounts;
 mod class;
 mod conditions;
 mod files;
@@ -175,6 +176,7 @@ fn read_platform(command: &Namespaces, files: &Files<'_>, has_documents: bool) -
     }
 
     let mut platform = Platform::new(source, &command.selector.clone().unwrap_or_default(), name)?;
+    amounts::conform(&mut platform.places);
     if !command.appliers.is_empty() {
         platform.choose(&command.appliers);
     }

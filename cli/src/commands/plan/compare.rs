@@ -2,7 +2,7 @@
 //!
 //! `namespace` compares one namespace, and `groups` joins the results. `states` compares the guardrails of all
 //! namespaces. `exceptions` compares what the operator leaves alone, and `rivals` what the files have beside a class.
-//! `teams` finds what an edit of a team does not reach. `timing` repeats the comparison for parts of the
+//! `teams` and `overrides` find what an edit does not reach. `timing` repeats the comparison for parts of the
 //! change, each in the part of the cluster that `reach` finds. The other modules add notes.
 
 mod canaries;
@@ -11,8 +11,10 @@ mod groups;
 mod keys;
 mod lists;
 pub(super) mod namespace;
+mod overrides;
 pub(super) mod reach;
 mod rivals;
+mod sentences;
 mod states;
 mod steps;
 mod teams;
@@ -62,7 +64,7 @@ pub(super) fn in_any_order<'a>(input: &'a Input, files: &Files) -> Result<(Effec
     timing::on_resume(cluster, edit, environment, existing, &mut effects);
     let now = next.with(&cluster.classes);
     effects.rivals = rivals::find(cluster, edit, [&now, &next]);
-    effects.teams = teams::find(cluster, edit, [&now, &next]);
+    effects.remarks = [teams::find, overrides::find].map(|find| find(cluster, edit, [&now, &next])).into();
     effects.skipped.clone_from(&files.skipped);
     effects.removed_keys.clone_from(removed_keys);
     effects.notes.extend(manifests::warning(removed_keys));

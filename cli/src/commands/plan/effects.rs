@@ -60,7 +60,8 @@ pub(crate) struct Effects {
     /// What exceptions do to the change.
     pub(crate) exceptions: ExceptionFindings,
     pub(crate) rivals: Vec<Rival>,
-    pub(crate) teams: TeamFindings,
+    /// About teams and overrides.
+    pub(crate) remarks: Vec<Remarks>,
     /// What else the comparison has to say.
     pub(crate) notes: Vec<String>,
 }
@@ -92,15 +93,13 @@ pub(crate) struct Rival {
     pub(crate) is_new: bool,
 }
 
-/// Sentences about teams.
+/// Sentences about what the groups do not show.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct TeamFindings {
+pub(crate) struct Remarks {
     pub(crate) notes: Vec<String>,
-    /// Own keys that keep what an edit of a team removes.
-    pub(crate) kept_access: Vec<String>,
-    /// Deleted teams that namespaces still name.
+    pub(crate) losses: Vec<String>,
     pub(crate) blocked: Vec<String>,
-    /// Changed namespaces whose team the plan lacks.
+    /// Why nothing is checked in some namespaces.
     pub(crate) unknown: Vec<String>,
 }
 

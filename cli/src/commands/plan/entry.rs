@@ -22,7 +22,7 @@ pub(crate) enum FailOn {
     Network,
     /// An existing namespace loses allowed traffic, a role, a permission, a limit, the isolation of pods or a level of
     /// Pod Security, or isolated pods are opened to everybody; also if that lasts only for a while. Or an exception or an own key keeps access
-    /// that the change takes away
+    /// that the change takes away, or an override loses its item
     Losses,
 }
 
@@ -63,7 +63,7 @@ pub(crate) enum Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Found {
     BlockedItem,
-    /// Access that an exception or an own key keeps.
+    /// Access that an exception or an own key keeps, or an override that loses its item.
     KeptAccess,
     /// Traffic that a policy expects is cut.
     Cut,

@@ -10,7 +10,7 @@ use nsclass_shared::{
 
 use super::{
     details::Details,
-    effects::{Effects, Group, Rival, TeamFindings},
+    effects::{Effects, Group, Remarks, Rival},
     entry::{Entry, FailOn, Found},
     findings::{access::Direction, network},
     summary,
@@ -26,7 +26,7 @@ pub(super) fn entries(effects: &Effects, details: &Details) -> Vec<Entry> {
         entries.push(Entry::note(if *is_new { format!("blocked: {words}") } else { words.clone() }));
     }
     entries.extend(removals(effects));
-    entries.extend(of_teams(&effects.teams));
+    entries.extend(effects.remarks.iter().flat_map(of_remarks));
 
     let workloads = details.workloads.iter().map(|finding| format!("{}: {}", finding.namespace, finding.message));
     entries.extend(all_of(Found::Other, FailOn::Workloads, workloads));
@@ -36,13 +36,13 @@ pub(super) fn entries(effects: &Effects, details: &Details) -> Vec<Entry> {
     entries
 }
 
-fn of_teams(TeamFindings { notes, kept_access, blocked, unknown }: &TeamFindings) -> Vec<Entry> {
+fn of_remarks(Remarks { notes, losses, blocked, unknown }: &Remarks) -> Vec<Entry> {
     let mut entries: Vec<Entry> = all_of(Found::Other, FailOn::Blocked, blocked.clone()).collect();
-    entries.extend(all_of(Found::KeptAccess, FailOn::Losses, kept_access.clone()));
+    entries.extend(all_of(Found::KeptAccess, FailOn::Losses, losses.clone()));
     entries.extend(unknown.iter().map(|words| Entry::not_checked(FailOn::value_variants(), words.clone())));
 
     let blocked = blocked.iter().map(|words| format!("blocked: {words}"));
-    entries.extend(blocked.chain(kept_access.iter().chain(notes).cloned()).map(Entry::note));
+    entries.extend(blocked.chain(losses.iter().chain(notes).cloned()).map(Entry::note));
     entries
 }
 

@@ -45,6 +45,7 @@ pub(super) fn environment() -> Environment {
     Environment {
         roles: KnownRoles::default(),
         teams: std::sync::Arc::default(),
+        budgets: BTreeMap::new(),
         settings: Config::default().settings().unwrap(),
         kinds: Box::new(kinds),
         sources: Sources::new(),

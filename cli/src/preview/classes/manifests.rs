@@ -19,7 +19,7 @@ use nsclass_shared::{
         finding::ItemRef,
         parse::{CompiledClass, CompiledItem, variables::Variables},
         path::FieldPath,
-        render::RenderedObject,
+        render::{RenderedItems, RenderedObject, overrides::object_of},
     },
     identity::ObjectIdentity,
     mutex::lock,
@@ -154,8 +154,13 @@ impl Classes<'_> {
         let name = namespace.name_any();
         let uid = namespace.uid().unwrap_or_default();
         let real = |text: &str| text.replace(ANY_NAME, &name).replace(ANY_UID, &uid);
+        let has_override_by_name = |item: &CompiledItem<'_>| {
+            let mut kinds = namespace.annotations().keys().filter_map(|key| object_of(key));
+            kinds.any(|(kind, _)| kind == item.gvk().kind) && item.constant(&["metadata", "name"]).is_none()
+        };
         let needs_real = [version, other].iter().filter_map(|version| version.class()).any(|class| {
-            class.transforms_identity() || class.items().iter().any(|item| item.target().as_ref() == Some(&name))
+            class.transforms_identity()
+                || class.items().iter().any(|item| item.target().as_ref() == Some(&name) || has_override_by_name(item))
         });
         let general =
             self.general_manifests(version, namespace, if needs_real { [&name, &uid] } else { [ANY_NAME, ANY_UID] });
@@ -180,7 +185,10 @@ impl Classes<'_> {
         };
         let variables = Variables::live(name, uid, namespace.labels(), namespace.annotations(), class.name())
             .with_teams(&self.teams);
-        let key = (name.to_owned(), class.name().to_owned(), facts.revision, class.values(&variables));
+        let mut values = class.values(&variables);
+        let overrides = namespace.annotations().iter().filter(|(key, _)| object_of(key).is_some());
+        values.extend(overrides.map(|(key, text)| (key.clone(), text.clone())));
+        let key = (name.to_owned(), class.name().to_owned(), facts.revision, values);
         if let Some(known) = lock(&self.general).get(&key) {
             return known.clone();
         }
@@ -300,14 +308,18 @@ impl Classes<'_> {
         objects.filter_map(|(rendered, item)| Some((rendered.identity?, part(item)))).collect()
     }
 
+    /// What a version gives a namespace that has no binding.
+    pub(crate) fn items(&self, version: &Version, namespace: &WatchedNamespace) -> RenderedItems {
+        version.rendered(Target::of(namespace, None), &self.lookups(namespace), &self.environment.settings)
+    }
+
     /// The objects of a class in a namespace, each with its item.
     fn objects<'v>(
         &self,
         version: &'v Version,
         namespace: &WatchedNamespace,
     ) -> Vec<(RenderedObject, &'v CompiledItem<'static>)> {
-        let rendered =
-            version.rendered(Target::of(namespace, None), &self.lookups(namespace), &self.environment.settings);
+        let rendered = self.items(version, namespace);
         let find = |rendered: RenderedObject| {
             let item = version.class()?.items().iter().find(|item| *item.item_ref() == rendered.item)?;
             Some((rendered, item))

@@ -12,10 +12,14 @@ use nsclass_shared::{
     class::{
         check::policy::Policy,
         parse::{CompiledClass, guarded::GuardedKeys, variables::Variables},
-        render::RenderedObject,
+        render::{
+            RenderedObject,
+            overrides::{Overrides, amounts::long_name},
+        },
     },
     identity::Gvk,
     kinds::Scope,
+    names::BUDGET_ANNOTATION,
     scope::WatchedNamespace,
     text::excerpt,
     validity::is_qualified_name,
@@ -50,8 +54,7 @@ pub(super) fn budget(text: &str) -> Result<Amounts, String> {
 
 /// Reads an entry of a quota. A quota has two names for some resources, so this returns the longer one.
 pub fn amount(resource: &str, quantity: &Value) -> Option<(String, i128)> {
-    let is_request = ["cpu", "memory", "ephemeral-storage"].contains(&resource) || resource.starts_with("hugepages-");
-    let name = if is_request { format!("requests.{resource}") } else { resource.to_owned() };
+    let name = long_name(resource);
     let amount = nanos(quantity)?;
     (amount >= 0 && is_qualified_name(resource)).then_some((name, amount))
 }
@@ -66,7 +69,7 @@ pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) 
         return Amounts::new();
     };
 
-    let mut cost = smallest_limits(&latest_class, namespace, rules);
+    let mut cost = smallest_limits(&latest_class, home, namespace, rules);
     if home.revisions.is_empty() {
         return cost;
     }
@@ -79,7 +82,7 @@ pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) 
     let Ok(due_version) = Version::of(catalog, &history, settings, name, Target::of(namespace, binding));
 
     for class in applied_class.as_deref().into_iter().chain(due_version.class()) {
-        let limits = smallest_limits(class, namespace, rules);
+        let limits = smallest_limits(class, home, namespace, rules);
         cost.retain(|resource, _| limits.contains_key(resource));
         for (resource, most) in &mut cost {
             *most = limits[resource].max(*most);
@@ -89,12 +92,23 @@ pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) 
 }
 
 /// The smallest limits in the quotas that a class gives a namespace. Only quotas count that a tenant cannot get around.
-fn smallest_limits(class: &CompiledClass<'_>, namespace: &WatchedNamespace, rules: Rules<'_>) -> Amounts {
+fn smallest_limits(class: &CompiledClass<'_>, home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) -> Amounts {
     let guarded = &rules.settings.guarded;
     let name = namespace.name_any();
     let variables =
         Variables::live(&name, "", namespace.labels(), namespace.annotations(), class.name()).with_teams(rules.teams);
-    let rendered = class.render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, guarded);
+    let mut rendered = class.render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, guarded);
+
+    let budget = home.namespace.as_ref().and_then(|home| home.annotations().get(BUDGET_ANNOTATION));
+    let overrides = Overrides::of(namespace.annotations(), rules.now).within_budget(budget.map(String::as_str));
+    rendered.apply_overrides(&overrides, &[], &name);
+    // An object with a bad override stays as it is.
+    let recorded = home.bindings.get(&name).and_then(|binding| binding.status.as_ref());
+    for bad in rendered.overridden.iter().filter(|it| it.result.is_err()) {
+        for object in rendered.objects.iter_mut().filter(|object| **object == bad.of_class) {
+            object.restore_overrides(recorded.map_or(&[], |status| &status.overrides), &name);
+        }
+    }
 
     let mut cost = Amounts::new();
     for quota in rendered.objects.iter().filter(|object| is_firm_quota(object, class, guarded)) {

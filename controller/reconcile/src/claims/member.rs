@@ -25,7 +25,10 @@ use nsclass_shared::{
     api::{Assessment, NamespaceClaim},
     class::{
         parse::list,
-        render::keys::{LAGGING_MARK, inherited_keys},
+        render::{
+            keys::{LAGGING_MARK, inherited_keys},
+            overrides::object_of,
+        },
     },
     names::{
         CLAIMS_PREFIX, CLASS_LABEL, FIELD_MANAGER, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION,
@@ -191,9 +194,13 @@ fn common_elements(own: &str, other: &str) -> Option<String> {
 
 /// Copies the guarded keys of the home, and removes earlier copies. Other keys of the namespace stay.
 fn copy_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace, rules: Rules<'_>) {
-    // Listing one of these as guarded must not give a namespace the name, the class or the limits of its home.
-    let is_own =
-        |key: &str| key == NAMESPACE_NAME_LABEL || key.starts_with("nsclass.io/") || key.starts_with(CLAIMS_PREFIX);
+    // Listing one of these as guarded must not give a namespace the name, the class, the limits or the overrides of its home.
+    let is_own = |key: &str| {
+        key == NAMESPACE_NAME_LABEL
+            || key.starts_with("nsclass.io/")
+            || key.starts_with(CLAIMS_PREFIX)
+            || object_of(key).is_some()
+    };
     let is_passed_on = |key: &str| key == TEAM_LABEL || (rules.settings.guarded.contains(key) && !is_own(key));
 
     let inherited = namespace.annotations_mut().remove(INHERITED_ANNOTATION).unwrap_or_default();

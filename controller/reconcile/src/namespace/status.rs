@@ -2,6 +2,7 @@
 
 pub(crate) mod binding;
 mod failures;
+mod overrides;
 pub(crate) mod progress;
 pub(crate) mod report;
 mod tenants;

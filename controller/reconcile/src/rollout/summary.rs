@@ -59,8 +59,11 @@ impl NamespaceSummary {
         let of_objects = inventory.filter_map(|entry| Some((entry.left_out?, entry.identity().readable())));
         let exceptions = status.into_iter().flat_map(|status| &status.exceptions);
         let of_exceptions = exceptions.filter_map(|it| Some((it.left_out?, format!("the exception {}", it.object))));
+        let overrides = status.into_iter().flat_map(|status| &status.overrides);
+        let of_overrides =
+            overrides.filter_map(|it| Some((it.left_out?, format!("the override for {}", it.subject()))));
         Self {
-            left_out: of_objects.chain(of_exceptions).collect(),
+            left_out: of_objects.chain(of_exceptions).chain(of_overrides).collect(),
             revision: status.and_then(|status| status.revision).filter(|_| !is_switching),
             failing_since: status.and_then(|status| status.failing_since),
             is_losing: binding.is_losing(),

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use nsclass_reconcile::{
@@ -32,9 +33,9 @@ pub(crate) struct LookedUp {
 }
 
 impl LookedUp {
-    pub(crate) fn lookups<'a>(&'a self, teams: &'a Teams) -> Lookups<'a> {
+    pub(crate) fn lookups<'a>(&'a self, teams: &'a Teams, budget: Option<&'a str>, now: Timestamp) -> Lookups<'a> {
         let Self { kinds, sources, annotations, definition_is_going, .. } = self;
-        Lookups { kinds, sources, annotations, teams, definition_is_going: *definition_is_going }
+        Lookups { kinds, sources, annotations, teams, budget, now, definition_is_going: *definition_is_going }
     }
 }
 

@@ -187,6 +187,13 @@ spec:
                 enum:
                 - Delete
                 - Orphan
+              overrides:
+                description: >-
+                  The amounts that the annotations under `quota.nsclass.io/` and
+                  `limits.nsclass.io/` have changed. Each entry has the `kind` and `name` of the object, and the
+                  name of the `amount`. It can also have `value`, unless the amount is removed;
+                  `classValue`, if the class has that amount; and `until`.
+                x-kubernetes-preserve-unknown-fields: true
               requestedClass:
                 description: The class that the namespace requests with its label `nsclass.io/name`.
                 type: string

@@ -183,6 +183,20 @@ spec:
                         - {}
                         maxLength: 4096
                         x-kubernetes-int-or-string: true
+                    max:
+                      description: The largest value of an integer or a quantity. It does not limit overrides.
+                      anyOf:
+                      - {}
+                      - {}
+                      maxLength: 4096
+                      x-kubernetes-int-or-string: true
+                    min:
+                      description: The smallest value of an integer or a quantity. It does not limit overrides.
+                      anyOf:
+                      - {}
+                      - {}
+                      maxLength: 4096
+                      x-kubernetes-int-or-string: true
                     required:
                       description: >-
                         Whether each namespace must have the key. A required string must not be empty,

@@ -14,6 +14,7 @@ use kube::{
     },
 };
 use nsclass_shared::{
+    class::render::overrides,
     names::{
         ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, FINALIZER, GUARDED_PREFIX,
         INHERITED_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
@@ -194,7 +195,9 @@ fn is_needed_annotation(key: &str, value: &str) -> bool {
         return true;
     }
     // These annotations are kept at any length. Dropping a long list of exceptions would end the exceptions.
-    if [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, INHERITED_ANNOTATION].contains(&key) {
+    if [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, INHERITED_ANNOTATION].contains(&key)
+        || overrides::object_of(key).is_some()
+    {
         return true;
     }
     SHORT_ANNOTATIONS.contains(&key) && value.len() <= LONGEST_SHORT_VALUE

@@ -15,7 +15,7 @@ fn complete() -> Value {
             "includes": ["base"],
             "resources": [{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "a" }, "data": { "b": "c" } }],
             "values": { "region": "north", "cpu": 8 },
-            "inputs": { "size": { "type": "integer", "default": 1, "required": true, "description": "a", "enum": [1, "2"] } },
+            "inputs": { "size": { "type": "integer", "default": 1, "required": true, "description": "a", "enum": [1, "2"], "min": 1, "max": "2" } },
             "namespaceMetadata": { "labels": { "a": "b" }, "annotations": { "c": "d" } },
             "namespaceSelector": selector,
             "adoption": "Adopt", "drift": "Report", "onDelete": "Orphan", "immutable": "Recreate", "optOutDelay": "5m",

@@ -1,8 +1,8 @@
 //! Finds the values that the API server refuses, although their fields exist and have the right type (class.md C132).
 //!
 //! There are rules only for the guardrails of a namespace: network policies, quotas, limit ranges, roles, role bindings
-//! and the labels of Pod Security. They serve the tool and the warnings of the webhook. The controller does not use
-//! them, so that a wrong rule can never keep a guardrail from being applied.
+//! and the labels of Pod Security. They serve the tool and the warnings of the webhook. The controller uses them only
+//! for overrides, so that a wrong rule can never keep a guardrail from being applied.
 //!
 //! | a finding is | if |
 //! | --- | --- |
@@ -66,6 +66,14 @@ pub fn check_item(item: &CompiledItem<'_>) -> Vec<Finding> {
 /// The mistakes in an object that was rendered from an item.
 pub fn check_object(item: &CompiledItem<'_>, object: &Value) -> Vec<Finding> {
     rules_for(item).map(|rules| check_with(rules, item, object)).unwrap_or_default()
+}
+
+/// The errors in the manifest of a quota or a LimitRange.
+pub fn refusals_of_limits(manifest: &Value) -> Vec<Finding> {
+    let rules: Rules = if manifest["kind"] == "LimitRange" { limit_range::check } else { quota::check };
+    let mut mistakes = Mistakes::default();
+    rules(&Field::root(manifest), &mut mistakes);
+    findings_without_item(mistakes).into_iter().filter(Finding::is_error).collect()
 }
 
 fn check_with(rules: Rules, item: &CompiledItem<'_>, object: &Value) -> Vec<Finding> {

@@ -134,7 +134,10 @@ impl Condition {
                 Some(input) if !input.choices.is_empty() => input.choices.iter().map(String::as_str).collect(),
                 Some(input) if input.kind == InputType::Boolean => vec!["false", "true"],
                 Some(input) if input.kind == InputType::List => vec!["", OTHER],
-                _ => compared.into_iter().flatten().map(String::as_str).chain([OTHER]).collect(),
+                input => {
+                    let bounds = input.into_iter().flat_map(|input| [&input.min, &input.max]).flatten();
+                    compared.into_iter().flatten().chain(bounds).map(String::as_str).chain([OTHER]).collect()
+                }
             };
             samples.extend(values.into_iter().map(|value| (label, value)));
         }

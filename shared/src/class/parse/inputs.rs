@@ -1,12 +1,14 @@
 //! Checks the keys of a namespace against the inputs that its class declares (class.md C120, C121).
 //!
 //! An *input* is a typed parameter in `spec.inputs`. A namespace sets the input `size` with the annotation or label
-//! `var.nsclass.io/size`, or gets it from its team. A *bad value* has the wrong type, is not in the `enum`, is required but missing, or differs
+//! `var.nsclass.io/size`, or gets it from its team. A *bad value* has the wrong type, is not in the `enum` or within its bounds, is required but missing, or differs
 //! between the label and the annotation.
 
 mod declare;
 
 use std::{cell::LazyCell, fmt, sync::Arc};
+
+use nsclass_quantity::nanos;
 
 use super::{
     CompiledClass, list,
@@ -290,6 +292,19 @@ impl Input {
     }
 
     pub(in crate::class) fn allows(&self, text: &str) -> bool {
+        self.has_type(text) && self.is_within_bounds(text)
+    }
+
+    /// A value that is too large to be read is outside of any bound.
+    fn is_within_bounds(&self, text: &str) -> bool {
+        if self.min.is_none() && self.max.is_none() {
+            return true;
+        }
+        let [value, min, max] = [Some(text), self.min.as_deref(), self.max.as_deref()].map(|text| nanos(&text?.into()));
+        value.is_some_and(|value| min.is_none_or(|min| min <= value) && max.is_none_or(|max| value <= max))
+    }
+
+    fn has_type(&self, text: &str) -> bool {
         match self.kind {
             _ if !self.choices.is_empty() => self.choices.iter().any(|choice| choice == text),
             InputType::String => true,
@@ -312,6 +327,13 @@ impl Input {
                 "one of {}",
                 few(self.choices.iter().map(|choice| excerpt(choice)), MAX_SHOWN_CHOICES, ", ")
             );
+        }
+        let noun = if self.kind == InputType::Integer { "an integer" } else { "a quantity" };
+        match (&self.min, &self.max) {
+            (Some(min), Some(max)) => return format!("{noun} from {min} to {max}"),
+            (Some(min), None) => return format!("{noun} of at least {min}"),
+            (None, Some(max)) => return format!("{noun} of at most {max}"),
+            (None, None) => {}
         }
         let words = match self.kind {
             InputType::String => "a string",

@@ -29,7 +29,7 @@ pub use open::Exceptions;
 /// The annotations with exceptions.
 pub const ANNOTATIONS: [&str; 2] = [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION];
 
-/// When an exception ends by itself. The one that lasts longest comes last.
+/// When an exception or an override ends by itself. The one that lasts longest comes last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum End {
     At(Timestamp),
@@ -40,7 +40,7 @@ pub(crate) enum End {
 
 impl End {
     /// Whole seconds, as a binding stores them.
-    fn parse(text: &str) -> Self {
+    pub(super) fn parse(text: &str) -> Self {
         let time = text.parse().and_then(|time: Timestamp| Timestamp::from_second(time.as_second()));
         time.map_or(Self::Unreadable, Self::At)
     }
@@ -199,6 +199,11 @@ pub struct UnmatchedException {
 }
 
 impl UnmatchedException {
+    /// The entry that may have been meant.
+    pub(super) fn meant(&self) -> Option<&str> {
+        self.meant.as_deref()
+    }
+
     /// `None` if one of the items could match the entry.
     pub(super) fn of(entry: &str, class: &str, items: &[ItemName]) -> Option<Self> {
         let (kind, name) = entry.split_once('/').unwrap_or(("", entry));

@@ -6,6 +6,7 @@
 //! - A *bad value* does not fit the declaration of its input.
 //! - A *home* is a namespace from which a team claims other namespaces. Those inherit its keys.
 
+mod overrides;
 mod similar;
 mod teams;
 
@@ -20,6 +21,7 @@ use std::{
 use super::{
     exception::{self, ItemName, UnmatchedException},
     left_out::left_out_elements,
+    overrides::key_of,
     unknown_keys::{self, UnknownKey},
 };
 use crate::{
@@ -63,7 +65,7 @@ struct InputReader {
     object: u64,
     when: Condition,
     inputs: Vec<Arc<Input>>,
-    /// Set by [`ClassKeys::with_lists`], if the item can leave out an invalid element of a list.
+    /// Set by [`ClassKeys::with_lists`], if the item can leave out an invalid element of a list, or has amounts.
     item: Option<ComparableItem>,
 }
 
@@ -133,11 +135,12 @@ impl ClassKeys {
         });
     }
 
-    /// As [`Self::of`], with what [`KeyCatalog::left_out_elements`] needs.
+    /// As [`Self::of`], with what [`KeyCatalog::left_out_elements`] and [`KeyCatalog::bad_overrides`] need.
     pub fn with_lists(class: &CompiledClass<'_>) -> Self {
         let mut keys = Self::of(class);
         for (reader, item) in keys.readers.iter_mut().zip(&class.items) {
-            reader.item = item.can_leave_out().then(|| ComparableItem(item.owned()));
+            let has_amounts = item.gvk().group.is_empty() && key_of(&item.gvk().kind, "").is_some();
+            reader.item = (item.can_leave_out() || has_amounts).then(|| ComparableItem(item.owned()));
         }
         keys
     }
@@ -312,19 +315,22 @@ impl<'c> KeyCatalog<'c> {
             return Vec::new();
         }
 
-        let parts = self.with_included([class]);
-        let mut included = parts.iter().flat_map(|part| &part.includes);
-        if parts.is_empty() || included.any(|name| !self.0.contains_key(name.as_str())) {
-            return Vec::new();
-        }
-
-        let items: Vec<ItemName> =
-            parts.iter().flat_map(|part| &part.item_names).filter_map(|item| item.in_namespace(namespace)).collect();
+        let Some(items) = self.item_names(class, namespace) else { return Vec::new() };
         entries
             .into_iter()
             .take(MAX_CHECKED)
             .filter_map(|(entry, _)| UnmatchedException::of(entry, class, &items))
             .collect()
+    }
+
+    /// The items that a namespace can get. `None` while the class, or one that it includes, is unknown.
+    fn item_names(&self, class: &str, namespace: &str) -> Option<Vec<ItemName>> {
+        let parts = self.with_included([class]);
+        let mut included = parts.iter().flat_map(|part| &part.includes);
+        if parts.is_empty() || included.any(|name| !self.0.contains_key(name.as_str())) {
+            return None;
+        }
+        Some(parts.iter().flat_map(|part| &part.item_names).filter_map(|item| item.in_namespace(namespace)).collect())
     }
 
     /// The readers of a class and of those that it includes, if they have inputs or lists.

@@ -56,7 +56,20 @@ pub(super) fn find(
         let offer = nearest(key, KNOWN).map(|meant| format!("; did you mean {meant}?")).unwrap_or_default();
         UnknownKey { key: key.clone(), words: format!("{key} means nothing on a namespace{offer}") }
     };
-    unknown.map(describe).collect()
+    let near_overrides = annotations.keys().filter_map(|key| mistyped_override(key)).filter(|it| !is_read(&it.key));
+    unknown.map(describe).chain(near_overrides.take(MAX_NAMED)).collect()
+}
+
+/// A key such as `quotas.nsclass.io/compute`.
+fn mistyped_override(key: &str) -> Option<UnknownKey> {
+    let (word, name) = key.split_once(".nsclass.io/").filter(|_| is_qualified_name(key))?;
+    let meant = if word.contains("quota") {
+        names::QUOTA_PREFIX
+    } else {
+        word.contains("limit").then_some(names::LIMITS_PREFIX)?
+    };
+    let words = format!("{key} means nothing on a namespace; did you mean {meant}{name}?");
+    (!key.starts_with(meant)).then(|| UnknownKey { key: key.to_owned(), words })
 }
 
 #[cfg(test)]

@@ -104,6 +104,14 @@ laws! {
         MissingTeamAddsNobody: "nobody joins a role binding that reads a missing team",
         OwnKeyCountsWithoutTeam: "an own key counts while the team is missing",
     }
+    Overrides {
+        OverrideCounts: "an amount is that of the entry that ends first, or else that of the class (C157, C158)",
+        OverrideIsRecorded: "the binding has the overrides that count",
+        EndIsReportedOnce: "the end of an override is reported once, and nothing else is",
+        BadOverrideIsNamed: "the binding names a bad entry (C159)",
+        BadOverrideKeepsObject: "an object with a bad override stays as it is",
+        BadOverrideLeavesNoGap: "a missing object with a bad override gets the amounts of the class",
+    }
     Rollouts {
         ScopeEndsNoStop: "a paused or halted rollout reaches no further namespace, whatever the scope does",
         StrandedStepWaits: "while all namespaces have left, or the last canary before it has tried an edit, only a promotion ends the step",

@@ -8,6 +8,7 @@ mod inputs;
 mod instances;
 mod named;
 mod one_namespace;
+mod overrides;
 mod rollouts;
 mod teams;
 

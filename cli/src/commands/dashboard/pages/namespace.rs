@@ -80,6 +80,10 @@ fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespac
             p.soft { "ClusterRoleBindings that no class manages are left out." }
         }
         @if explanation.has_class() { (table(&explanation.quotas)) }
+        @if !explanation.overrides.is_empty() {
+            h2 { "Overrides" }
+            @for entry in &explanation.overrides { p { strong { (entry.subject()) } " " span.soft { (entry.effect()) } } }
+        }
         h2 { "Objects" }
         @if objects.is_empty() {
             p.soft { "The namespace has no objects of a class." }

@@ -86,7 +86,8 @@ fn is_one_item(pattern: &Name, parts: &Groups<'_>, selected: usize) -> bool {
 /// The objects whose content is known, as the members of a new item.
 pub(super) fn members<'p>(objects: &[Object<'p>]) -> Vec<Member<'p>> {
     let member = |&(place, identity, object): &Object<'p>| {
-        Some(Member { identity, namespace: &place.name, place, object: object?, keys: Vec::new() })
+        let object = place.conformed.get(identity).map(|conformed| &conformed.object).or(object)?;
+        Some(Member { identity, namespace: &place.name, place, object, keys: Vec::new() })
     };
     objects.iter().filter_map(member).collect()
 }

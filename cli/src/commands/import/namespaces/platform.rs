@@ -67,6 +67,15 @@ pub(super) struct Place {
     pub(super) objects: BTreeMap<ObjectIdentity, Option<Value>>,
     /// The metadata of each object as it was read, including the tracking marks.
     pub(super) metadata: BTreeMap<ObjectIdentity, Value>,
+    /// The objects that need an override.
+    pub(super) conformed: BTreeMap<ObjectIdentity, Conformed>,
+}
+
+/// A quota or a LimitRange as its item would give it, and the override that makes it what it is.
+pub(super) struct Conformed {
+    pub(super) object: Value,
+    pub(super) key: String,
+    pub(super) entries: String,
 }
 
 /// An object that an item of the new class can reproduce.
@@ -186,8 +195,14 @@ fn select_namespaces(namespaces: Vec<WatchedNamespace>, selector: &Selector, cla
         } else if class_label.is_some() || namespace.labels().contains_key(HOME_LABEL) {
             reasons.insert(name, "with a class label");
         } else {
-            let place =
-                Place { name, namespace, values: BTreeMap::new(), objects: BTreeMap::new(), metadata: BTreeMap::new() };
+            let place = Place {
+                name,
+                namespace,
+                values: BTreeMap::new(),
+                objects: BTreeMap::new(),
+                metadata: BTreeMap::new(),
+                conformed: BTreeMap::new(),
+            };
             places.insert(place.name.clone(), place);
         }
     }

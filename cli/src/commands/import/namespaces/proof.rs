@@ -21,7 +21,7 @@ use super::{
     class::{self, Class},
     item::{Item, Key, Purpose, When},
     keys::input_name,
-    platform::{Place, Platform},
+    platform::{Conformed, Place, Platform},
     sharing::Shared,
     stored::is_unchanged,
 };
@@ -50,6 +50,7 @@ pub(super) fn import<'p>(platform: &'p Platform, name: &str, shared: &Shared) ->
     let environment = Environment {
         roles: KnownRoles::default(),
         teams: std::sync::Arc::default(),
+        budgets: BTreeMap::new(),
         settings: Config::default().settings()?,
         kinds: Box::new(|_: &Gvk| Scope::Namespaced),
         sources: Sources::new(),
@@ -101,6 +102,11 @@ impl<'p> Import<'p> {
         self.items.iter().filter(|item| item.when == When::Always && !item.members.contains_key(place.name.as_str()))
     }
 
+    /// The objects of a namespace that the class takes over with an override.
+    pub(super) fn overrides<'a>(&self, place: &'a Place) -> impl Iterator<Item = &'a Conformed> {
+        self.adopted(place).filter_map(|object| place.conformed.get(object))
+    }
+
     /// Whether each namespace must have this key.
     pub(super) fn requires(&self, key: &Key) -> bool {
         self.class.object["spec"]["inputs"][input_name(&key.name)]["required"] == true
@@ -137,6 +143,9 @@ impl<'p> Import<'p> {
             }
         }
 
+        for Conformed { key, entries, .. } in self.overrides(place) {
+            metadata["annotations"][key] = json!(entries);
+        }
         let exceptions: Vec<String> = self.exceptions(place).filter_map(|item| item.exception_in(place)).collect();
         if !exceptions.is_empty() {
             metadata["annotations"][EXCEPT_ANNOTATION] = json!(exceptions.join(","));

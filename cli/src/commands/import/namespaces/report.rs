@@ -47,6 +47,8 @@ pub(super) struct Report {
     /// Those that get the class.
     namespaces: usize,
     without_exception: usize,
+    /// The objects that are taken over with an override.
+    overrides: usize,
     /// The objects in the selected namespaces that stay outside the class, the commonest kind first.
     not_taken_over: Vec<Remainder>,
     /// What most namespaces have, and a new one gets only with `--shared`.
@@ -160,6 +162,7 @@ impl Report {
             selected: platform.places.len(),
             namespaces: places.len(),
             without_exception: places.iter().filter(|place| import.exceptions(place).next().is_none()).count(),
+            overrides: places.iter().map(|place| import.overrides(place).count()).sum(),
             not_taken_over: not_taken_over(platform, import),
             candidates: unshared(items, platform.places.len()),
             items: items.iter().map(common).collect(),
@@ -251,16 +254,21 @@ impl Report {
         if self.namespaces == 0 {
             return "no object is in enough namespaces to make a class".to_owned();
         }
-        let objects = counted(self.items.iter().map(|item| item.namespaces).sum::<usize>(), "object");
+        let taken: usize = self.items.iter().map(|item| item.namespaces).sum();
+        let all = taken + self.not_taken_over.iter().map(|remainder| remainder.objects).sum::<usize>();
+        let objects = counted(taken, "object");
+        let overrides =
+            if self.overrides == 0 { String::new() } else { format!(", {} with an override", self.overrides) };
         let changes = if self.adds_options { "only the options of Argo CD" } else { "no field" };
         format!(
             "NamespaceClass {} takes over {objects} in {}. It changes {changes}, and creates nothing.\n\
-             Without an exception: {} of {} selected ({} %).",
+             Without an exception: {} of {} selected ({} %). Managed: {taken} of {all} objects ({} %){overrides}.",
             self.class,
             counted(self.namespaces, "namespace"),
             counted(self.without_exception, "namespace"),
             self.selected,
             self.without_exception * 100 / self.selected,
+            taken * 100 / all,
         )
     }
 

@@ -73,6 +73,7 @@ fn import_sharing(objects: &[Value], names: &[&str]) -> Imported {
         ["Service", "CiliumNetworkPolicy"].into_iter().filter(is_present).map(str::to_lowercase).collect();
     let source = read::files(&Files::new(&documents), &kinds).unwrap();
     let mut platform = Platform::new(source, &Selector::default(), "team").unwrap();
+    amounts::conform(&mut platform.places);
     platform.choose(&[Applier::Flux]);
     let shared = Shared::new(&names.iter().map(ToString::to_string).collect::<Vec<_>>());
     let import = proof::import(&platform, "team", &shared).unwrap();
@@ -227,7 +228,7 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
     "#);
     insta::assert_snapshot!(text, @r"
     NamespaceClass team takes over 36 objects in 12 namespaces. It changes no field, and creates nothing.
-    Without an exception: 9 namespaces of 12 selected (75 %).
+    Without an exception: 9 namespaces of 12 selected (75 %). Managed: 36 of 39 objects (92 %).
     Not taken over: 1 NetworkPolicy in 1 namespace, 1 ResourceQuota in 1 namespace, 1 RoleBinding in 1 namespace.
     Common
       ResourceQuota compute: 11 namespaces
@@ -714,4 +715,23 @@ fn c93_an_input_has_the_type_of_its_field_and_is_required_only_if_all_have_it() 
         "team-groups": { "type": "list", "required": true }, "team-users": { "type": "list" },
     });
     assert_eq!(import(&(0..5).flat_map(team).collect::<Vec<_>>()).object["spec"]["inputs"], inputs);
+}
+
+#[test]
+fn c93_a_quota_with_other_amounts_is_taken_over_with_an_override() {
+    let mut objects = Vec::new();
+    for (name, hard) in [
+        ("a", json!({ "requests.cpu": "4", "pods": "10" })),
+        ("b", json!({ "requests.cpu": "4", "pods": "10" })),
+        ("c", json!({ "requests.cpu": "4", "pods": "10" })),
+        ("d", json!({ "requests.cpu": "4", "secrets": "5" })),
+    ] {
+        objects.push(namespace(name, &json!({})));
+        objects.push(object("v1", "ResourceQuota", name, "compute", json!({ "spec": { "hard": hard } })));
+    }
+
+    let Imported { patches, text, .. } = import(&objects);
+
+    assert_eq!(patches["d"]["metadata"]["annotations"], json!({ "quota.nsclass.io/compute": "secrets=5, pods=none" }));
+    assert!(text.contains("Managed: 4 of 4 objects (100 %), 1 with an override."), "{text}");
 }

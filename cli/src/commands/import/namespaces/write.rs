@@ -10,7 +10,10 @@ use nsclass_manifests::{
     edit::edit,
     yaml::{self, Reader},
 };
-use nsclass_shared::names::{CLASS_LABEL, EXCEPT_ANNOTATION, GUARDED_PREFIX};
+use nsclass_shared::{
+    class::render::overrides::object_of,
+    names::{CLASS_LABEL, EXCEPT_ANNOTATION, GUARDED_PREFIX},
+};
 use serde_json::{Value, json};
 
 use super::{files::Files, platform::Place};
@@ -101,7 +104,9 @@ fn ensure_no_other_keys(document: &Document, place: &Place, patch: &Value) -> Re
     let read_metadata = json!(place.namespace.metadata);
     for map in ["labels", "annotations"] {
         for (key, value) in document.value["metadata"][map].as_object().into_iter().flatten() {
-            let is_ours = key.starts_with(GUARDED_PREFIX) || [CLASS_LABEL, EXCEPT_ANNOTATION].contains(&key.as_str());
+            let is_ours = key.starts_with(GUARDED_PREFIX)
+                || object_of(key).is_some()
+                || [CLASS_LABEL, EXCEPT_ANNOTATION].contains(&key.as_str());
             ensure!(
                 !is_ours || read_metadata[map][key] == *value || patch["metadata"][map][key] == *value,
                 "{}: the value of {key} is neither in the cluster nor part of this import, so nothing was written; \

@@ -22,7 +22,8 @@ pub(super) fn notes(
 ) -> Vec<String> {
     let mut notes: Vec<String> = next.slips(new).iter().map(ToString::to_string).collect();
     if let Some(class) = class_of(new) {
-        let unknown_keys = next.keys().unknown(class, new, &next.settings().guarded);
+        let mut unknown_keys = next.keys().unknown(class, new, &next.settings().guarded);
+        unknown_keys.extend(next.keys().catalog().unmatched_overrides(class, &new.name_any(), &next.overrides(new)));
         notes.extend(unknown_keys.into_iter().map(|unknown| unknown.words));
         notes.extend(next.keys().unmatched_exceptions(class, new).iter().map(ToString::to_string));
     }

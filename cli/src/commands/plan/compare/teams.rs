@@ -19,30 +19,16 @@ use nsclass_shared::{
     text::{excerpt, first_few},
 };
 
+use super::sentences::Sentences;
 use crate::{
-    alike::places,
     commands::plan::{
         change::{Cluster, Edit},
-        effects::TeamFindings,
+        effects::Remarks,
     },
     preview::classes::{Classes, class_of},
 };
 
-/// Sentences, each with the namespaces that it is about.
-#[derive(Default)]
-struct Sentences(BTreeMap<String, Vec<String>>);
-
-impl Sentences {
-    fn add(&mut self, sentence: String, namespace: &WatchedNamespace) {
-        self.0.entry(sentence).or_default().push(namespace.name_any());
-    }
-
-    fn with_places(self) -> Vec<String> {
-        self.0.into_iter().map(|(sentence, names)| format!("{}: {sentence}", places(&names))).collect()
-    }
-}
-
-pub(super) fn find(cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2]) -> TeamFindings {
+pub(super) fn find(cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2]) -> Remarks {
     let edited_classes = edit.classes();
     let is_edited = |class: &String| now.revision_of(class) != next.revision_of(class) || edit.deleted.contains(class);
     let edited_classes: BTreeSet<String> = edited_classes.into_iter().filter(is_edited).collect();
@@ -98,12 +84,7 @@ pub(super) fn find(cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2
         let classes: Vec<&str> = classes.iter().map(String::as_str).collect();
         notes.extend(catalog.unread_inputs(&edit.teams[*name], &classes).into_iter().map(|unread| unread.words));
     }
-    TeamFindings {
-        notes,
-        kept_access: kept_access.with_places(),
-        blocked: blocked.with_places(),
-        unknown: unknown.with_places(),
-    }
+    Remarks { notes, losses: kept_access.with_places(), blocked: blocked.with_places(), unknown: unknown.with_places() }
 }
 
 /// The edited inputs that the class reads, and for which the namespace has a key.

@@ -10,7 +10,12 @@ use serde_json::{Value, json};
 use super::{Request, files::Files, keys, manifests};
 use crate::{
     commands::plan::change::{Cluster, Edit, Input, homes},
-    preview::{classes::Classes, existing::ExistingObjects, reader::Reader, roles::KnownRoles},
+    preview::{
+        classes::{Classes, budgets},
+        existing::ExistingObjects,
+        reader::Reader,
+        roles::KnownRoles,
+    },
 };
 
 pub(crate) async fn read(request: &Request<'_>, files: &Files, reader: &mut Reader) -> Result<Input> {
@@ -61,6 +66,7 @@ pub(crate) async fn read(request: &Request<'_>, files: &Files, reader: &mut Read
         homes::pass_keys_on(&namespaces, &mut edit.namespaces, &Classes::new(&classes, &environment));
     }
 
+    environment.budgets = budgets(namespaces.iter().chain(edit.namespaces.values()));
     let teams = files.teams();
     if namespaces.iter().chain(edit.namespaces.values()).any(|namespace| team_of(namespace.labels()).is_some()) {
         environment.teams = reader.teams().await?.into();

@@ -10,6 +10,8 @@ use kube::{
 use nsclass_manifests::appliers::{self, TOOLS};
 use nsclass_shared::{
     class::parse::guarded::GuardedKeys,
+    class::render::overrides::object_of,
+    names::TEAM_LABEL,
     names::{
         CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL,
         POD_SECURITY_LABEL, SUSPEND_ANNOTATION,
@@ -291,6 +293,8 @@ impl<'a> Apply<'a> {
 
     fn is_read_by_operator(&self, key: &str) -> bool {
         self.guarded.contains(key)
+            || object_of(key).is_some()
+            || key == TEAM_LABEL
             || [CLASS_LABEL, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, SUSPEND_ANNOTATION].contains(&key)
     }
 }

@@ -21,7 +21,7 @@ use crate::{
     connection::has_cluster_flags,
     input::{self, Document},
     preview::{
-        classes::{Environment, Revisions},
+        classes::{Environment, Revisions, budgets},
         items::items_of,
         roles::KnownRoles,
     },
@@ -89,6 +89,7 @@ impl Sides {
             revisions: Revisions::new(),
             roles: KnownRoles::default(),
             teams: self.base.teams().into(),
+            budgets: budgets(&self.new.namespaces()?),
             now: Timestamp::now(),
         })
     }

@@ -38,6 +38,7 @@ fn plan(world: &World, name: &str, spec: &Spec) -> Effects {
         sources: operator.sources(),
         revisions: operator.revisions.clone(),
         teams: operator.teams.clone().into(),
+        budgets: std::collections::BTreeMap::new(),
         now: operator.now,
     };
     let servers = || operator.servers.values();

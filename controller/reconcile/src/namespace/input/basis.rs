@@ -13,7 +13,7 @@ use jiff::Timestamp;
 use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
     api::{Host, NamespaceClassBinding},
-    class::parse::rollout_source,
+    class::{parse::rollout_source, render::overrides::object_of},
     config::Settings,
     names::{
         ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION,
@@ -148,7 +148,8 @@ fn namespace_fingerprint(namespace: &WatchedNamespace, binding: Option<&Namespac
     {
         labels.remove(key);
     }
-    json!([labels, metadata_fingerprint(namespace)])
+    let overrides: Vec<_> = namespace.annotations().iter().filter(|(key, _)| object_of(key).is_some()).collect();
+    json!([labels, overrides, metadata_fingerprint(namespace)])
 }
 
 fn class_fingerprint(class: &DynamicObject, has_rollout: bool) -> (&Value, Value) {

@@ -8,7 +8,9 @@ use std::{
 use jiff::Timestamp;
 use kube::ResourceExt;
 use nsclass_shared::{
+    api::Override,
     api::{FieldId, Host, NamespaceClassBinding, NamespaceMetadata},
+    class::render::overrides::BadOverride,
     class::{
         finding::Finding,
         parse::{IncludedKeys, template::Cast},
@@ -201,8 +203,10 @@ pub struct Rendering {
     /// The kinds of items that the API server is not known to serve.
     pub unserved: BTreeSet<GroupKind>,
     /// The grants in `desired` that lack a subject or a rule, because an element of a list is not valid. Also the keys
-    /// of `namespaceMetadata` that cannot be rendered.
+    /// of `namespaceMetadata` that cannot be rendered, and the objects with a bad override.
     pub left_out: Vec<Waiting>,
+    /// The objects for which the namespace has overrides.
+    pub(crate) overridden: BTreeMap<ObjectIdentity, WithOverrides>,
     /// Kind and name of the objects that were taken out of this rendering, because they are exceptions.
     pub excepted: Vec<(GroupKind, String)>,
     /// Those of them that could be rendered.
@@ -216,6 +220,14 @@ pub struct Rendering {
     /// The fields of each object that have an integer or a boolean as text, each with the function that would convert
     /// it.
     pub(crate) lacking_casts: BTreeMap<ObjectIdentity, Vec<(String, Cast)>>,
+}
+
+/// A quota or a LimitRange for which the namespace has overrides (class.md C157).
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct WithOverrides {
+    /// The object with the amounts of the class. It is created if the overrides are bad.
+    pub(crate) of_class: Desired,
+    pub(crate) result: Result<Vec<Override>, BadOverride>,
 }
 
 impl Rendering {

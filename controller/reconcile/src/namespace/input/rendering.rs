@@ -11,7 +11,7 @@ use nsclass_shared::{
     class::{
         check::policy::Policy,
         finding::{sentences, summary},
-        render::{RenderedItems, RenderedObject, Withheld},
+        render::{RenderedItems, RenderedObject, Withheld, overrides::Overridden},
     },
     identity::{ObjectIdentity, rank::Rank},
     kinds::Scope,
@@ -23,7 +23,7 @@ use serde_json::{Map, Value};
 
 use crate::{
     live::{host, marks, marks::Owner, object::LiveObject},
-    namespace::input::observed::{Rendering, Waiting},
+    namespace::input::observed::{Rendering, Waiting, WithOverrides},
     object::{Desired, UNREACHABLE},
 };
 
@@ -34,7 +34,7 @@ impl Rendering {
     /// Adds the objects of a class. Items that the policy denies are handled like items that cannot be rendered
     /// (class.md C23).
     pub fn add(&mut self, rendered: RenderedItems, policy: &Policy, owner: &Owner<'_>) {
-        let RenderedItems { values, revoked, unnamed_grants, objects, withheld, left_out, .. } = rendered;
+        let RenderedItems { values, revoked, unnamed_grants, objects, withheld, left_out, overridden, .. } = rendered;
         self.values.extend(values);
         self.revoked.extend(revoked);
         self.unnamed_grants.extend(unnamed_grants);
@@ -42,6 +42,15 @@ impl Rendering {
         for grant in left_out {
             let message = format!("left out of the object: {}", summary(&grant.findings, MAX_LEFT_OUT));
             self.left_out.push(new_waiting(grant.gvk.group_kind(), grant.name, Reason::RenderFailed, message));
+        }
+        for Overridden { of_class, result } in overridden {
+            let Some(of_class) = marked(of_class, owner) else { continue };
+            let object = of_class.identity.clone();
+            if let Err(bad) = &result {
+                let name = Some(object.name.clone());
+                self.left_out.push(new_waiting(object.group_kind(), name, Reason::RenderFailed, bad.to_string()));
+            }
+            self.overridden.insert(object, WithOverrides { of_class, result });
         }
         for object in objects {
             add_object(self, object, policy, owner);

@@ -41,6 +41,7 @@ pub struct Situation {
     pub guardrails_first: bool,
     /// Whether it gets the label `nsclass.io/protected` if it lacks that (class.md C67).
     pub(crate) gets_label: bool,
+    pub(crate) next_end_of_override: Option<jiff::Timestamp>,
     /// The objects that the class does not manage here (class.md C77).
     pub(crate) exceptions: Exceptions,
     pub(crate) keys: Keys,
@@ -56,6 +57,7 @@ impl Situation {
     pub fn of_observed(observed: Observed) -> Self {
         Self {
             gets_label: observed.mark_protected,
+            next_end_of_override: None,
             observed,
             spared: BTreeSet::new(),
             spared_fields: BTreeSet::new(),

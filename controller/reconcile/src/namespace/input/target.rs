@@ -2,10 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::{BindingStatus, NamespaceClassBinding},
-    class::parse::{CompiledClass, copy::Sources, team::Teams, variables::Variables},
+    api::{BindingStatus, NamespaceClassBinding, Override},
+    class::{
+        parse::{CompiledClass, copy::Sources, team::Teams, variables::Variables},
+        render::overrides::Overrides,
+    },
     config::Settings,
     kinds::Kinds,
     scope::{HomeState, WatchedNamespace},
@@ -26,6 +30,8 @@ pub struct Target<'a> {
     pub uid: &'a str,
     /// Its labels.
     pub labels: &'a BTreeMap<String, String>,
+    /// Its annotations, as far as the watch keeps them.
+    pub annotations: &'a BTreeMap<String, String>,
     /// What the binding says, if there is one.
     pub binding: Option<&'a NamespaceClassBinding>,
     /// The state of its home, if a claim has created it.
@@ -37,7 +43,14 @@ impl<'a> Target<'a> {
     pub fn of(namespace: &'a WatchedNamespace, binding: Option<&'a NamespaceClassBinding>) -> Self {
         let [name, uid] =
             [&namespace.metadata.name, &namespace.metadata.uid].map(|field| field.as_deref().unwrap_or_default());
-        Self { name, uid, labels: namespace.labels(), binding, home: HomeState::default() }
+        Self {
+            name,
+            uid,
+            labels: namespace.labels(),
+            annotations: namespace.annotations(),
+            binding,
+            home: HomeState::default(),
+        }
     }
 
     /// The objects of the bound class with the values of its last successful rendering.
@@ -45,6 +58,9 @@ impl<'a> Target<'a> {
         let Some(variables) = self.recorded(class.name()) else { return Vec::new() };
         let mut rendered = class.render_under(&settings.policy, &variables, None, lookups.kinds, &settings.guarded);
         rendered.copy(lookups.sources);
+        for object in &mut rendered.objects {
+            object.restore_overrides(self.recorded_overrides(), self.name);
+        }
         as_last_applied(rendered, &self.owner(class))
     }
 
@@ -53,6 +69,18 @@ impl<'a> Target<'a> {
         Variables::live(self.name, self.uid, self.labels, lookups.annotations, class)
             .with_teams(lookups.teams)
             .with_absent_home(self.home == HomeState::Gone)
+    }
+
+    /// Its overrides as they are now.
+    pub fn overrides(self, lookups: &Lookups<'_>) -> Overrides {
+        // What was looked up is newer, and belongs together with the keys.
+        let annotations = if lookups.annotations.is_empty() { self.annotations } else { lookups.annotations };
+        Overrides::of(annotations, lookups.now).within_budget(lookups.budget)
+    }
+
+    /// The overrides that its objects have.
+    pub(super) fn recorded_overrides(self) -> &'a [Override] {
+        self.binding.and_then(|binding| binding.status.as_ref()).map_or(&[], |status| &status.overrides)
     }
 
     /// The class whose objects it has.
@@ -91,6 +119,10 @@ pub struct Lookups<'a> {
     pub annotations: &'a BTreeMap<String, String>,
     /// The team of the namespace, if it has one.
     pub teams: &'a Teams,
+    /// The budget of its home, if it has one and an override removes an amount.
+    pub budget: Option<&'a str>,
+    /// The time of the pass.
+    pub now: Timestamp,
     /// Whether the CRD of classes is being deleted.
     pub definition_is_going: bool,
 }

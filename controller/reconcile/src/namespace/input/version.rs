@@ -102,6 +102,7 @@ impl Version {
             latest,
         };
         let (mut rendered, mut fallbacks) = class_renderer.render(target.recorded(class.name()).as_ref());
+        rendered.apply_overrides(&target.overrides(lookups), target.recorded_overrides(), target.name);
 
         if matches!(self, Self::Guardrails(..)) {
             let is_guardrail = |gvk: &Gvk| Rank::of(&gvk.group, &gvk.kind) == Rank::Restriction;

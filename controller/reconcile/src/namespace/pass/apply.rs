@@ -6,6 +6,7 @@ mod object;
 use nsclass_shared::{
     identity::{ObjectIdentity, rank::Rank},
     reason::Reason,
+    text::first_few,
 };
 
 use super::{Pass, Stop};
@@ -16,31 +17,69 @@ use crate::{
     },
     live::role_binding::{is_role_binding, role_of},
     namespace::{
-        input::{intent::Intent, observed::ClassState},
+        input::{
+            intent::Intent,
+            observed::{ClassState, WithOverrides},
+        },
         pass::cluster::Cluster,
         status::report::Repair,
     },
     object::{Desired, ObjectRef, Refusal},
     request::{Outcome, Step},
 };
-use object::{Applied, Findings};
+use object::{Applied, Extent, Findings};
 
 /// Applies the objects of one rank. An object that fails does not stop the others.
 pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>, rank: Rank) -> Result<(), Stop> {
     for desired in objects(pass, rank) {
-        let (result, findings) = object::apply(pass, desired).await?;
+        let overridden = pass.intent().rendering().and_then(|class| class.overridden.get(&desired.identity)).cloned();
+        let extent =
+            if overridden.as_ref().is_some_and(|it| it.result.is_err()) { Extent::IfMissing } else { Extent::Whole };
+        let (result, findings) = object::apply(pass, desired, extent).await?;
         note_drift(pass, desired, &result, &findings);
         match result {
             Ok(Applied::Written { uid, fields }) => record_success(pass, desired, uid, fields, &findings),
             Ok(Applied::Unchanged | Applied::NotRepaired) => {}
             Err(refusal) => {
-                record_failure(pass, desired, refusal, findings);
+                match overridden.filter(|it| it.of_class.hash != desired.hash && is_about_content(refusal.reason)) {
+                    Some(overridden) => fall_back_to_class(pass, &overridden, refusal, findings).await?,
+                    None => record_failure(pass, desired, refusal, findings),
+                }
                 continue;
             }
         }
         if is_role_binding(&desired.identity) {
             check_role(pass, desired).await?;
         }
+    }
+    Ok(())
+}
+
+fn is_about_content(reason: Reason) -> bool {
+    matches!(reason, Reason::InvalidManifest | Reason::AdmissionDenied)
+}
+
+/// After the API server has refused an object with overrides, creates it with the amounts of the class if it is missing
+/// (class.md C159). Then the namespace has its guardrail, so the failure is not one of the object.
+async fn fall_back_to_class(
+    pass: &mut Pass<'_, impl Cluster>,
+    WithOverrides { of_class, result }: &WithOverrides,
+    mut refusal: Refusal,
+    findings: Findings,
+) -> Result<(), Stop> {
+    let entries = result.iter().flatten().map(|it| format!("{}={}", it.amount, it.value.as_deref().unwrap_or("none")));
+    refusal.message = format!("{}; it has the override {}", refusal.message, first_few(entries, ", "));
+
+    let (created, of_creation) = object::apply(pass, of_class, Extent::IfMissing).await?;
+    note_drift(pass, of_class, &created, &of_creation);
+    if let Ok(Applied::Written { uid, fields }) = created {
+        record_success(pass, of_class, uid, fields, &of_creation);
+    }
+
+    if pass.records.object(&of_class.identity).is_some_and(|record| was_applied_as(record, of_class)) {
+        pass.fail(None, refusal.reason, format!("{}: {}", of_class.identity.readable(), refusal.message));
+    } else {
+        record_failure(pass, of_class, refusal, findings);
     }
     Ok(())
 }
@@ -205,7 +244,7 @@ fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal
         }
     }
 
-    if matches!(reason, Reason::InvalidManifest | Reason::AdmissionDenied) {
+    if is_about_content(reason) {
         message = with_input_hints(pass, object, message);
     }
     pass.fail(Some(object), reason, message);

@@ -136,6 +136,7 @@ pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClas
     status.requested_class = observed.requested.as_ref().map(|(name, _)| name.clone()).unwrap_or_default();
     if !matches!(intent, Intent::Damaged(_)) {
         end.records.write(intent, status);
+        status.overrides = super::overrides::record(status, end.situation, intent);
     }
 
     note_intent(status, observed, end.progress);

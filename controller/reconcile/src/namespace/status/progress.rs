@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use jiff::Timestamp;
 use nsclass_shared::{
+    api::Override,
     api::{BindingStatus, ExceptionState, NamespaceClassBinding},
     identity::ObjectIdentity,
     reason::Reason,
@@ -41,7 +42,9 @@ pub struct Progress {
     pub(crate) decisions: BTreeMap<ObjectIdentity, Decision>,
     /// The exceptions whose time is over, and that were still active before the pass.
     expiring: Vec<String>,
-    next_end_of_exception: Option<Timestamp>,
+    /// The overrides whose time is over, and that the objects still had before the pass.
+    expiring_overrides: Vec<Override>,
+    next_end: Option<Timestamp>,
     now: Timestamp,
     early_end: Option<EarlyEnd>,
 }
@@ -59,13 +62,19 @@ fn is_active(binding: Option<&NamespaceClassBinding>, entry: &str) -> bool {
     recorded.any(|exception| exception.object == entry && exception.state == ExceptionState::Active)
 }
 
+fn overrides_in(binding: Option<&NamespaceClassBinding>) -> impl Iterator<Item = &Override> {
+    binding.into_iter().flat_map(|binding| &binding.status).flat_map(|status| &status.overrides)
+}
+
 impl Progress {
     /// Before the first request.
     pub(crate) fn new(situation: &Situation) -> Self {
+        let is_over = |it: &&Override| it.until.as_ref().is_some_and(|until| until.0 <= situation.observed.now);
         let was_active = |entry: &&String| is_active(situation.observed.binding.as_deref(), entry);
         Self {
             expiring: situation.exceptions.over.iter().filter(was_active).cloned().collect(),
-            next_end_of_exception: situation.exceptions.next_end(),
+            expiring_overrides: overrides_in(situation.observed.binding.as_deref()).filter(is_over).cloned().collect(),
+            next_end: situation.exceptions.next_end().into_iter().chain(situation.next_end_of_override).min(),
             intent: situation.intent(),
             binding: situation.observed.binding.clone(),
             report: Report {
@@ -126,9 +135,14 @@ impl Progress {
         self.expiring.iter().filter(|entry| !is_active(self.binding.as_deref(), entry))
     }
 
-    /// When the next exception ends, so that another pass is due. A plan does not look that far, so this is not in the report.
-    pub fn next_end_of_exception(&self) -> Option<Timestamp> {
-        self.next_end_of_exception.filter(|_| self.binding.is_some())
+    /// The same for overrides.
+    pub fn expired_overrides(&self) -> impl Iterator<Item = &Override> {
+        self.expiring_overrides.iter().filter(|old| overrides_in(self.binding.as_deref()).all(|new| new != *old))
+    }
+
+    /// When the next exception or override ends, so that another pass is due. A plan does not look that far, so this is not in the report.
+    pub fn next_end(&self) -> Option<Timestamp> {
+        self.next_end.filter(|_| self.binding.is_some())
     }
 
     /// A sentence that says what the first grants wait for, if a failure makes them wait. It names only guardrails of

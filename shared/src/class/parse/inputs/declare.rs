@@ -10,6 +10,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use nsclass_quantity::nanos;
 use serde_json::Value;
 
 use super::UsedInput;
@@ -71,12 +72,29 @@ fn read_input(name: &str, spec: &InputSpec, declared: &Declarations) -> Result<I
         is_required: spec.required,
         default: None,
         choices: Vec::new(),
+        min: None,
+        max: None,
     };
+    input.min = read_bound(&path.key("min"), &input, spec.min.as_ref())?;
+    input.max = read_bound(&path.key("max"), &input, spec.max.as_ref())?;
     input.choices = read_choices(&path.key("enum"), &input, &spec.enum_)?;
     if let Some(written) = &spec.default {
         input.default = Some(read_default(&path.key("default"), &input, &written.0, declared)?);
     }
     Ok(input)
+}
+
+/// `input` has its `min` already when its `max` is read, so that is not smaller.
+fn read_bound(path: &FieldPath, input: &Input, written: Option<&Literal>) -> Result<Option<String>, Finding> {
+    let Some(written) = written else { return Ok(None) };
+    if ![InputType::Integer, InputType::Quantity].contains(&input.kind) {
+        return Err(mistake(path, "only an integer or a quantity can have a bound", "set the type of the input"));
+    }
+    let text = require_allowed(path, input, literal_text(path, written)?)?;
+    if nanos(&text.as_str().into()).is_none() {
+        return Err(mistake(path, "this is too large", "remove it"));
+    }
+    Ok(Some(text))
 }
 
 fn read_choices(path: &FieldPath, input: &Input, written: &[Literal]) -> Result<Vec<String>, Finding> {

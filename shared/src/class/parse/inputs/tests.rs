@@ -72,6 +72,12 @@ fn c121_a_bad_value_is_named_fails_what_reads_it_and_is_not_recorded() {
             "a quantity such as 8, 500m or 16Gi",
         ),
         (json!({ "type": "integer" }), &["010", "1.0"], "an integer such as 10"),
+        (json!({ "type": "integer", "min": 2 }), &["1", "-3"], "an integer of at least 2"),
+        (
+            json!({ "type": "quantity", "min": "1Gi", "max": "256Gi" }),
+            &["6400Gi", "1G", "1e99"],
+            "a quantity from 1Gi to 256Gi",
+        ),
         (json!({ "type": "boolean" }), &["True", "yes"], "true or false"),
         (json!({ "enum": ["small", "large"] }), &["Large"], r#"one of "small", "large""#),
         (json!({ "type": "list" }), &["- a\n- b", "[a]"], r#"a list such as a,b or ["a", "b"]"#),
@@ -89,6 +95,24 @@ fn c121_a_bad_value_is_named_fails_what_reads_it_and_is_not_recorded() {
             assert!(rendered.objects.is_empty() && rendered.values.is_empty(), "{rendered:?}");
             assert!(class.render_metadata(&namespace.variables()).0.is_empty());
         }
+    }
+}
+
+#[test]
+fn c121_bounds_are_allowed_in_any_unit_and_must_fit_the_declaration() {
+    let bounded = class(spec(&json!({ "type": "quantity", "min": "1Gi", "max": "2Gi" }), "{{ .Inputs.x }}"));
+    for value in ["1024Mi", "2e9", "2Gi"] {
+        assert_eq!(bounded.bad_values(&Blue::annotated([(KEY, value)]).variables()), [], "{value}");
+    }
+
+    for (input, field) in [
+        (json!({ "type": "quantity", "max": "4Gi", "default": "8Gi" }), "x.default"),
+        (json!({ "type": "integer", "min": 3, "max": 2 }), "x.max"),
+        (json!({ "type": "quantity", "max": "lots" }), "x.max"),
+        (json!({ "min": 1 }), "x.min"),
+    ] {
+        let said = findings(spec(&input, "{{ .Inputs.x }}"));
+        assert!(said.contains(field), "{input}: {said}");
     }
 }
 

@@ -22,6 +22,8 @@ pub(crate) struct Input {
     pub(crate) default: Option<Vec<Template>>,
     /// Empty if it has no `enum`.
     pub(crate) choices: Vec<String>,
+    pub(crate) min: Option<String>,
+    pub(crate) max: Option<String>,
 }
 
 impl Input {

@@ -21,6 +21,7 @@ use nsclass_shared::{
 };
 
 use super::managed::Managed;
+use crate::catalog::Catalog;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Keys {
@@ -79,6 +80,7 @@ impl Keys {
                 .iter()
                 .map(ToString::to_string)
                 .chain(unread_inputs(managed, classes_of_team))
+                .chain(unmatched_overrides(managed))
                 .collect(),
             pod_security: target.labels.get(POD_SECURITY_LABEL).cloned(),
             home: home.cloned(),
@@ -155,10 +157,23 @@ fn unread_inputs(Managed { catalog, lookups, target, class, .. }: Managed<'_>, c
     }
 
     let classes: Vec<&str> = classes.iter().map(String::as_str).chain([class.name()]).collect();
+    let keys = keys_of_classes(catalog, &classes);
+    KeyCatalog::from_iter(&keys).unread_inputs(team, &classes).into_iter().map(|unread| unread.words).collect()
+}
+
+fn unmatched_overrides(Managed { catalog, lookups, target, observed, .. }: Managed<'_>) -> Vec<String> {
+    let overrides = target.overrides(lookups);
+    let Some((class, _)) = observed.requested.as_ref().filter(|_| !overrides.is_empty()) else { return Vec::new() };
+    let keys = keys_of_classes(catalog, &[class]);
+    let unmatched = KeyCatalog::from_iter(&keys).unmatched_overrides(class, target.name, &overrides);
+    unmatched.into_iter().map(|unmatched| unmatched.words).collect()
+}
+
+/// What these classes read, and those that they include.
+fn keys_of_classes(catalog: &dyn Catalog, classes: &[&str]) -> Vec<ClassKeys> {
     let parts: BTreeSet<String> = classes.iter().flat_map(|class| catalog.included_in(class)).collect();
     let compiled = parts.iter().filter_map(|part| catalog.parsed(&*catalog.get(part)?).compiled.ok());
-    let keys: Vec<_> = compiled.map(|class| ClassKeys::of(&class)).collect();
-    KeyCatalog::from_iter(&keys).unread_inputs(team, &classes).into_iter().map(|unread| unread.words).collect()
+    compiled.map(|class| ClassKeys::of(&class)).collect()
 }
 
 /// Finds the mistyped keys from the caches alone.

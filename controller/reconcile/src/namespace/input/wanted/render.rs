@@ -49,7 +49,8 @@ struct RequestedClass {
 
 impl Wanted<'_> {
     /// The input of a pass.
-    pub fn situation(&self, lookups: &Lookups<'_>, mut runtime: RuntimeFacts, now: Timestamp) -> Situation {
+    pub fn situation(&self, lookups: &Lookups<'_>, mut runtime: RuntimeFacts) -> Situation {
+        let now = lookups.now;
         let classes_of_team = std::mem::take(&mut runtime.classes_of_team);
         let Self { catalog, settings, subject, target, .. } = *self;
         let latest = self.latest();
@@ -94,6 +95,7 @@ impl Wanted<'_> {
         let created = subject.namespace.and_then(|namespace| Some(namespace.creation_timestamp()?.0));
 
         Situation {
+            next_end_of_override: target.and_then(|target| target.overrides(lookups).next_end()),
             gets_label: settings.config.controller.marks(created, now),
             spared: leftovers.spared,
             spared_fields: leftovers.spared_fields,
@@ -277,8 +279,11 @@ impl Wanted<'_> {
 
     /// The objects as they were before the edit of this pass. A new revision makes an edit, and so does a changed key.
     fn previous_objects(&self, observed: &Observed, lookups: &Lookups<'_>) -> Vec<Desired> {
-        let has_new_values =
-            || observed.rendering().zip(observed.status()).is_some_and(|(new, old)| new.values != old.values);
+        let has_new_values = || {
+            observed.rendering().zip(observed.status()).is_some_and(|(new, old)| {
+                new.values != old.values || !new.overridden.is_empty() || !old.overrides.is_empty()
+            })
+        };
         let previous = if self.edit_needs_previous() {
             self.own.as_ref().map(|own| &*own.class)
         } else {

@@ -60,6 +60,14 @@ pub(super) enum Applied {
     },
 }
 
+/// How much is written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    Whole,
+    /// An existing object stays as it is.
+    IfMissing,
+}
+
 /// What the attempts have learned about the object, also if they fail.
 #[derive(Debug, Default)]
 #[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
@@ -121,6 +129,7 @@ impl From<Stop> for Break {
 struct Applier<'p, 'a, C> {
     pass: &'p mut Pass<'a, C>,
     desired: &'p Desired,
+    extent: Extent,
     /// The record of the object before the first request.
     recorded: State,
     /// The item cannot be applied now, and its object is not known to exist. The object is updated if it turns out to
@@ -152,6 +161,7 @@ struct Applier<'p, 'a, C> {
 pub(super) async fn apply(
     pass: &mut Pass<'_, impl Cluster>,
     desired: &Desired,
+    extent: Extent,
 ) -> Result<(Result<Applied, Refusal>, Findings), Stop> {
     let observed = &pass.situation.observed;
     let identity = &desired.identity;
@@ -167,6 +177,12 @@ pub(super) async fn apply(
     let mut attempt = match (&recorded, suspect) {
         _ if pass.situation.only_reduces(identity) => Attempt::Read,
         (State::New, _) if !was_exception => Attempt::Create,
+        (State::Applied { .. }, Some(_)) if extent == Extent::IfMissing && desired.settings.drift == Drift::Repair => {
+            Attempt::Read
+        }
+        (State::Applied { .. }, _) if extent == Extent::IfMissing => {
+            return Ok((Ok(Applied::NotRepaired), Findings::default()));
+        }
         (State::Applied { hashes, .. }, _) if hashes.manifest != desired.hash && is_only_edit_forced => Attempt::Read,
         (State::Applied { uid, hashes }, _) if hashes.manifest != desired.hash => Attempt::Update(uid.clone()),
         (State::Applied { .. }, None) => return Ok((Ok(Applied::Unchanged), Findings::default())),
@@ -183,6 +199,7 @@ pub(super) async fn apply(
     let mut applier = Applier {
         pass,
         desired,
+        extent,
         recorded,
         is_doubtful,
         was_exception,
@@ -281,6 +298,12 @@ impl<C: Cluster> Applier<'_, '_, C> {
     /// Updates the object if it is ours, or may become ours.
     async fn read_and_update(&mut self) -> Result<Applied, Break> {
         let live = self.read().await?;
+        if self.extent == Extent::IfMissing {
+            return match self.ownership(&live) {
+                Ownership::Ours => Ok(Applied::NotRepaired),
+                _ => Err(fail(Reason::NotOwned, "it is not taken over while its override is bad".to_owned())),
+            };
+        }
         if self.is_doubtful {
             self.is_doubtful = false;
             if self.ownership(&live) != Ownership::Ours {
