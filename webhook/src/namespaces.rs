@@ -4,17 +4,21 @@
 //! - A **slip** is a label or annotation that looks meant for the class but has no effect, such as a misspelled key.
 //! - A **bad value** is a value that the class reads but does not accept.
 //! - A key that was copied from the home is changed, which the operator undoes.
+//! - The namespace moves to another team, and has own keys that hide the values of that team.
 //! - An override is bad, or names no item.
 //! - An exception names no object that the class could give, or its time cannot be read or is over.
 //!
 //! This is not a [`Validator`](crate::validator::Validator), because it must be unable to deny a request.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use arc_swap::ArcSwap;
 use nsclass_shared::{
     class::{
-        parse::variables::Variables,
+        parse::{team::team_of, variables::Variables},
         render::{
             exception::{UnmatchedException, passed_ends, unreadable_ends},
             keys::{KeyCatalog, Slip, inherited_keys},
@@ -22,8 +26,9 @@ use nsclass_shared::{
         },
     },
     config::Settings,
-    names::{CLASS_LABEL, HOME_LABEL},
+    names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL},
     scope::Verdict,
+    text::first_few,
 };
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -105,7 +110,7 @@ enum Mistake {
     Exception(UnmatchedException),
     EndOfException(String),
     UnknownKey(String),
-    ChangedCopy(String),
+    WithoutEffect(String),
 }
 
 /// Compares the keys of a namespace with the stored classes, without a request to the API server.
@@ -149,9 +154,25 @@ impl NamespaceWarnings {
             introduced.retain(|mistake| !old_mistakes.contains(mistake));
         }
         introduced.extend(old.iter().flat_map(|old| changed_copies(old, new)));
+        introduced.extend(old.as_ref().and_then(|old| keys_that_hide_new_team(old, new, &catalog.inputs(class))));
         introduced.dedup();
         warnings(name, &introduced)
     }
+}
+
+/// The own keys for these inputs, in a namespace that moves from one team to another.
+fn keys_that_hide_new_team(old: &Keys, new: &Keys, inputs: &BTreeSet<&str>) -> Option<Mistake> {
+    let (former, team) = (team_of(&old.labels)?, team_of(&new.labels)?);
+    let keys = new.labels.keys().chain(new.annotations.keys());
+    let own = first_few(
+        keys.filter(|key| key.strip_prefix(GUARDED_PREFIX).is_some_and(|input| inputs.contains(input))),
+        ", ",
+    );
+    (former != team && !own.is_empty()).then(|| {
+        Mistake::WithoutEffect(format!(
+            "own keys hide the values of the new team, and can keep the access of the former one: {own}"
+        ))
+    })
 }
 
 /// The copies from the home that a request changes or removes, in a namespace that keeps its home.
@@ -161,7 +182,7 @@ fn changed_copies(old: &Keys, new: &Keys) -> Vec<Mistake> {
         (old.labels.get(*key), old.annotations.get(*key)) != (new.labels.get(*key), new.annotations.get(*key))
     };
     let describe = |key| {
-        Mistake::ChangedCopy(format!(
+        Mistake::WithoutEffect(format!(
             "{key} is a copy from the home {home}, so the operator undoes this. Change it there; a value from a \
              NamespaceTeam can be overridden here"
         ))
@@ -207,7 +228,7 @@ fn warnings(namespace: &str, mistakes: &[Mistake]) -> Vec<String> {
             Mistake::BadValue(problem) => format!("{problem}; {advice}"),
             Mistake::Slip(slip) => slip.to_string(),
             Mistake::Exception(exception) => exception.to_string(),
-            Mistake::EndOfException(problem) | Mistake::UnknownKey(problem) | Mistake::ChangedCopy(problem) => {
+            Mistake::EndOfException(problem) | Mistake::UnknownKey(problem) | Mistake::WithoutEffect(problem) => {
                 problem.clone()
             }
         });

@@ -79,17 +79,26 @@ fn read(object: &RawValue) -> Option<Team> {
 }
 
 /// The warnings about the values that a request changes. Any pod can call the webhook, so they have nothing of a class
-/// but the names of inputs that the request has, and no value of a namespace.
+/// but the names of inputs that the request has or may mean, and no value of a namespace.
 fn warnings(old: Option<&Team>, new: &Team, members: &[&WatchedNamespace], catalog: &KeyCatalog<'_>) -> Vec<String> {
     let changed = new.changed_inputs(old);
     let classes: BTreeSet<&str> = members.iter().flat_map(|member| classes_that_read_keys(member.labels())).collect();
+    let classes = Vec::from_iter(classes);
 
-    let bad_values = catalog.bad_values_of_team(new, &Vec::from_iter(classes)).into_iter();
+    let unread = catalog.unread_inputs(new, &classes).into_iter();
+    let unread = unread.filter(|unread| changed.contains(&unread.name.as_str())).map(|unread| unread.words);
+    // A client-side apply also removes an input that has no value in the file.
+    let is_removed = |input: &&&str| !members.is_empty() && new.inputs().all(|kept| kept != **input);
+    let removed = changed
+        .iter()
+        .filter(is_removed)
+        .map(|input| format!("the team no longer sets {input}, so the default applies"));
+    let bad_values = catalog.bad_values_of_team(new, &classes).into_iter();
     let bad_values = bad_values.filter(|bad| changed.contains(&bad.name.as_str())).map(|bad| bad.problem);
     let hidden = changed.iter().filter_map(|input| {
         let hiding = members.iter().filter(|member| has_own_key(**member, input));
         let names = first_few(hiding.map(|member| member.name_any()), ", ");
         (!names.is_empty()).then(|| format!("the own key {GUARDED_PREFIX}{input} hides the changed value in {names}"))
     });
-    bad_values.chain(hidden).collect()
+    bad_values.chain(unread).chain(removed).chain(hidden).collect()
 }

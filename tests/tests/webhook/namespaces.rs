@@ -55,6 +55,10 @@ async fn a29_a_write_gets_warnings_about_the_slips_and_bad_values_that_it_introd
     ensure!(said.lines().count() == 1 && !said.contains("prod"), "{said}");
     assert_eq!(write(key("admins", "devs")).await?, "");
 
+    assert_eq!(write(json!({ "labels": { "nsclass.io/team": "heron" } })).await?, "");
+    let moved = write(json!({ "labels": { "nsclass.io/team": "ibis" } })).await?;
+    says(&moved, &["own keys hide the values of the new team", "var.nsclass.io/admins"])?;
+
     write(json!({ "labels": { "nsclass.io/home": "blue" }, "annotations": { "nsclass.io/inherited-keys": "var.nsclass.io/admins" } })).await?;
     says(&write(key("admins", "ops")).await?, &["var.nsclass.io/admins is a copy from the home blue"])?;
 

@@ -44,6 +44,14 @@ async fn a32_a_named_team_stays_and_an_edit_gets_warnings_but_no_outage_blocks_i
         .await?;
     ensure!(!edit(json!(8)).await?.contains("cannot be"));
 
+    let uri = "/apis/nsclass.io/v1alpha1/namespaceteams/heron";
+    let write = async |inputs| {
+        warnings(cp.admin(), Method::PATCH, uri.to_owned(), &json!({ "spec": { "inputs": inputs } })).await
+    };
+    write(json!({ "cpu": 8 })).await?;
+    let mistyped = write(json!({ "cpu": null, "cpus": 8 })).await?;
+    says(&mistyped, &["reads its input cpus", "no longer sets cpu, so the default applies"])?;
+
     world.label("prod", TEAM_LABEL, None).await?;
     eventually("the team can go", async || Ok(delete().await.map(drop)?)).await?;
     drop(webhook);

@@ -65,6 +65,22 @@ fn c156_an_own_key_that_hides_an_edit_is_named_and_is_a_loss_if_it_keeps_access(
 }
 
 #[test]
+fn c156_an_own_key_that_keeps_the_access_of_the_former_team_is_a_loss() {
+    let teams = heron("groups: [devs]") + &heron("groups: [others]").replace(CLASS, "").replace("heron", "ibis");
+    let moved = |keys: &str| teams.clone() + &shop(keys).replace("heron", "ibis");
+
+    expect(
+        &(teams.clone() + &shop(OWN_GROUPS)),
+        &moved(OWN_GROUPS),
+        LOSSES,
+        3,
+        r#"keeps "devs" of its former team heron"#,
+    );
+    let unrelated = "var.nsclass.io/groups: guests";
+    expect(&(teams.clone() + &shop(unrelated)), &moved(unrelated), LOSSES, 0, PASSED);
+}
+
+#[test]
 fn c156_a_team_is_deleted_only_with_its_namespaces() {
     let old = heron("groups: []") + &shop("");
 

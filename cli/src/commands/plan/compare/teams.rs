@@ -65,12 +65,25 @@ pub(super) fn find(cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2
             blocked.add(format!("NamespaceTeam {name} cannot be deleted while a namespace names it; {remedy}"), before);
         }
 
+        let former =
+            team_of(before.labels()).filter(|former| *former != name).and_then(|former| now.teams().get(former));
+        if let Some((former, class)) = former.zip(class) {
+            for input in former.inputs().filter(|input| has_own_key(&*after, input)) {
+                let Some(kept) = kept_elements(input, class, [before, &after], [now, next]) else { continue };
+                let former = former.name();
+                kept_access.add(
+                    format!("the own key {GUARDED_PREFIX}{input} keeps {kept} of its former team {former}"),
+                    before,
+                );
+            }
+        }
+
         let Some((name, team)) = edit.teams.get_key_value(name) else { continue };
         classes_of_teams.entry(name).or_default().extend(classes_that_read_keys(after.labels()).map(str::to_owned));
         let Some(class) = class else { continue };
         for input in hidden_inputs(team, class, &after, now) {
             let key = format!("{GUARDED_PREFIX}{input}");
-            match kept_elements(input, class, &after, [now, next]) {
+            match kept_elements(input, class, [&after, &after], [now, next]) {
                 Some(kept) => kept_access
                     .add(format!("the own key {key} keeps {kept}, which NamespaceTeam {name} removes"), before),
                 None => notes.add(format!("the own key {key} hides the edited value of NamespaceTeam {name}"), before),
@@ -103,7 +116,7 @@ fn hidden_inputs<'t>(
 fn kept_elements(
     input: &str,
     class: &CompiledClass<'_>,
-    namespace: &WatchedNamespace,
+    [before, namespace]: [&WatchedNamespace; 2],
     [now, next]: [&Classes<'_>; 2],
 ) -> Option<String> {
     let gives_it =
@@ -117,12 +130,15 @@ fn kept_elements(
         let list = if class.input_type(input)? == InputType::List { split_input(&text)? } else { vec![text] };
         Some(list.into_iter().collect())
     };
-    let mut without_key = namespace.clone();
     let key = format!("{GUARDED_PREFIX}{input}");
-    without_key.labels_mut().remove(&key);
-    without_key.annotations_mut().remove(&key);
+    let without_key = |namespace: &WatchedNamespace| {
+        let mut namespace = namespace.clone();
+        namespace.labels_mut().remove(&key);
+        namespace.annotations_mut().remove(&key);
+        namespace
+    };
 
-    let removed = &elements(now, &without_key)? - &elements(next, &without_key)?;
+    let removed = &elements(now, &without_key(before))? - &elements(next, &without_key(namespace))?;
     let kept = &removed & &elements(next, namespace)?;
     let secrets = SecretValues::of([class], &next.variables(namespace, class));
     (!kept.is_empty()).then(|| secrets.hide(&first_few(kept.iter().map(|element| excerpt(element)), ", ")))
