@@ -47,7 +47,7 @@ fn c160_a_default_that_follows_a_maximum_is_named() {
 
 #[test]
 fn c160_a_namespace_that_an_edited_amount_does_not_reach_is_named() {
-    let words = "shop: an override keeps the new amount 6 from requests.cpu of ResourceQuota compute";
+    let words = "shop: the new amount 6 does not reach requests.cpu of ResourceQuota compute";
 
     expect(&with(MORE), &with(MORE).replace("'4'", "'6'"), LOSSES, 0, words);
 }

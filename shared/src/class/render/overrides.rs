@@ -106,6 +106,12 @@ impl Overrides {
         self.entries().filter_map(|entry| entry.end.time()).min()
     }
 
+    /// The entries of one annotation that count, in quotes.
+    pub(super) fn written(&self, key: &str) -> String {
+        let entries = self.0.get(key).into_iter().flatten().flatten();
+        excerpt(&entries.map(|entry| entry.text.as_str()).collect::<Vec<_>>().join(", "))
+    }
+
     fn entries(&self) -> impl Iterator<Item = &Entry> {
         self.0.values().flatten().flatten()
     }

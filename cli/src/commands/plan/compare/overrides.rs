@@ -42,7 +42,10 @@ pub(super) fn find(cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2
 
         for hidden in applied(&new).filter(|entry| is_edited(entry, &old)) {
             let value = hidden.class_value.as_deref().unwrap_or("none");
-            notes.add(format!("an override keeps the new amount {value} from {}", hidden.subject()), before);
+            notes.add(
+                format!("the new amount {value} does not reach {}, which has an override", hidden.subject()),
+                before,
+            );
         }
         for sentence in new.objects.iter().flat_map(|object| following_defaults(object, &old)) {
             notes.add(sentence, before);

@@ -62,7 +62,8 @@ impl KeyCatalog<'_> {
             let Some(key) = object.override_key(variables.namespace()) else { continue };
             let is_bad = matches!(overrides.apply(&key, &object.name, &mut object.manifest), Some(Err(_)));
             if is_bad && all.iter().all(|bad| bad.key != key) {
-                all.push(BadOverride { key, why: "it does not fit the other fields of the object".to_owned() });
+                let why = format!("{} does not fit the other fields of the object", overrides.written(&key));
+                all.push(BadOverride { key, why });
             }
         }
         all

@@ -4,9 +4,14 @@ use std::collections::{BTreeMap, btree_map};
 
 use jiff::Timestamp;
 use nsclass_quantity::nanos;
+use serde_json::json;
 
 use super::amounts::{QUOTA, long_name, parts};
-use crate::{class::render::exception::End, text::excerpt, validity::is_qualified_name};
+use crate::{
+    class::{check::value_rules::refusals_of_limits, render::exception::End},
+    text::excerpt,
+    validity::is_qualified_name,
+};
 
 /// The most entries of one annotation.
 const MAX_ENTRIES: usize = 200;
@@ -61,7 +66,9 @@ fn parse(kind: &str, text: &str) -> Result<Entry, &'static str> {
     }
 
     let amount = amount.trim_end();
-    if kind == QUOTA && !is_qualified_name(amount) {
+    // Nothing else would show a mistyped resource that is removed.
+    let is_refused = || !refusals_of_limits(&json!({ "kind": QUOTA, "spec": { "hard": { amount: "1" } } })).is_empty();
+    if kind == QUOTA && (!is_qualified_name(amount) || (value == "none" && is_refused())) {
         return Err("names no resource; write one such as requests.cpu");
     }
     if kind != QUOTA && !parts(amount).is_some_and(|[.., resource]| is_qualified_name(resource)) {

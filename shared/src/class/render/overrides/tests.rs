@@ -64,6 +64,7 @@ fn c159_a_bad_override_changes_nothing_and_names_its_entry() {
         (quota(), "pods=5, cpu=lots", r#""cpu=lots" has no valid value"#),
         (quota(), "cpu=Gi", r#""cpu=Gi" has no valid value"#),
         (quota(), "cpu=-1", r#""cpu=-1" has no valid value"#),
+        (quota(), "requests.memroy=none", r#""requests.memroy=none" names no resource"#),
         (quota(), "cpu: 8", r#""cpu: 8" is not AMOUNT=VALUE"#),
         (quota(), "cpu=8 pods=2", r#""cpu=8 pods=2" is not AMOUNT=VALUE"#),
         (quota(), "cpu=8 until 2027-02-01", r#""cpu=8 until 2027-02-01" has no valid time"#),
