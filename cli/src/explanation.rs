@@ -24,7 +24,7 @@ use crate::preview::{
 };
 use look::{Seen, look};
 pub(crate) use summary::Explanation;
-pub(crate) use verdicts::{Explained, Verdict};
+pub(crate) use verdicts::{Explained, Protection, Verdict};
 
 /// The explanation for the dashboard.
 pub(crate) async fn of_namespace(mut reader: Reader, operator: &Operator, name: &str) -> Result<Explanation> {

@@ -41,15 +41,23 @@ pub(crate) fn latest_since(stored: &NamespaceClassRevision) -> Option<Timestamp>
     }
 }
 
-/// The last other revision that is known to have come before this one, with its number at that time. A revision that is
-/// used again gets a new number, and remembers only its first one.
-pub(crate) fn last_known_before<'r>(
+/// The revision that was the latest before this one, if that is certain. One that is used again gets a new number, and
+/// remembers only its first one.
+pub(crate) fn previous<'r>(
     revision: &NamespaceClassRevision,
     all: &'r [NamespaceClassRevision],
-) -> Option<(i64, &'r NamespaceClassRevision)> {
-    let others = all.iter().filter(|other| other.spec.number != revision.spec.number);
-    let uses = others.flat_map(|other| [(first_number(other), other), (other.spec.number, other)]);
-    uses.filter(|(number, _)| *number < revision.spec.number).max_by_key(|(number, _)| *number)
+) -> Option<&'r NamespaceClassRevision> {
+    let wanted = revision.spec.number - 1;
+    let others = || all.iter().filter(|other| other.spec.number != revision.spec.number);
+    let known = |number: i64| others().find(|other| [first_number(other), other.spec.number].contains(&number));
+    known(wanted).or_else(|| {
+        // No revision follows itself.
+        let is_neighbour =
+            |other: &NamespaceClassRevision| known(wanted - 1).is_some_and(|it| it.spec.number == other.spec.number);
+        let mut reused =
+            others().filter(|other| first_number(other) < wanted && wanted < other.spec.number && !is_neighbour(other));
+        reused.next().filter(|_| reused.next().is_none())
+    })
 }
 
 /// The specs of a revision, by class.

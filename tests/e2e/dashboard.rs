@@ -1,6 +1,8 @@
 //! `nsclass dashboard` in a real browser (class.md C100 to C105).
 
+mod commands;
 mod evidence;
+mod law;
 mod pictures;
 mod stage;
 
@@ -131,7 +133,7 @@ async fn c101_pages_show_what_is_wrong_and_what_to_do() -> Result<()> {
         ["Needs attention", "A variable has no value", "ledger", "Classes", "team-standard", "to be rolled out"];
     browser.shows("the overview", &first).await?;
     browser.open(&stage.dashboard.address("/classes/team-standard")).await?;
-    browser.shows("the class", &["includes baseline", "NotOwned", "Rename the item", "nsclass explain ledger"]).await?;
+    browser.shows("the class", &["includes baseline", "NotOwned", "Rename the item", "ledger"]).await?;
     browser.open(&stage.dashboard.address("/classes/batch/revisions")).await?;
     browser.shows("the revisions", &["number 2", "3 namespaces", "-        pods: \"20\""]).await?;
     browser.open(&stage.dashboard.address("/namespaces/payments")).await?;
@@ -157,7 +159,10 @@ async fn c77_the_pages_of_a_class_and_a_namespace_show_exceptions() -> Result<()
     let stage = Stage::shared().await?;
     stage
         .dashboard
-        .says("/classes/team-standard", &["Exceptions", "1 active · 1 without effect · 1 namespace"])
+        .says(
+            "/classes/team-standard",
+            &["Exceptions", "1 active · 1 without effect · 1 namespace", "NetworkPolicy/allow-dns, Role/gone"],
+        )
         .await?;
     let words = ["NetworkPolicy/allow-dns", "not managed here", "Role/gone", "matches no object of the class"];
     stage.dashboard.says("/namespaces/search", &words).await
@@ -224,6 +229,33 @@ async fn c104_the_keyboard_reaches_everything() -> Result<()> {
 }
 
 #[tokio::test]
+async fn c104_back_returns_from_a_search_and_no_page_scrolls_sideways_on_a_phone() -> Result<()> {
+    let stage = Stage::shared().await?;
+    let Some(browser) = stage.browser("/namespaces/checkout").await? else { return Ok(()) };
+    browser.press("/").await?;
+    browser.press("pay").await?;
+    browser.shows("the result of the search", &["payments"]).await?;
+    browser.run("history.back()").await?;
+    browser.shows("the page before the search", &["nsclass explain checkout"]).await?;
+
+    browser.view([390, 800], false).await?;
+    for path in [
+        "/",
+        "/classes/team-standard",
+        "/classes/sandbox",
+        "/classes/sandbx",
+        "/classes/batch/revisions",
+        "/namespaces/old-shop",
+    ] {
+        browser.open(&stage.dashboard.address(path)).await?;
+        let too_wide = "return document.documentElement.scrollWidth > 390
+            || [...document.querySelectorAll('[data-copy]')].some(it => it.getBoundingClientRect().right > 390)";
+        ensure!(browser.run(too_wide).await? == json!(false), "{path}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn c147_the_overview_leads_to_the_audit_which_has_the_gaps_first() -> Result<()> {
     let stage = Stage::shared().await?;
     stage.dashboard.says("/namespaces?q=payments", &[r#"<span class="kind">team-standard</span>"#]).await?;
@@ -241,6 +273,10 @@ async fn c147_the_overview_leads_to_the_audit_which_has_the_gaps_first() -> Resu
         "return [...document.querySelectorAll('tbody tr')].map(row => row.querySelectorAll('[aria-label=gap]').length)";
     let gaps: Vec<u8> = serde_json::from_value(browser.run(gaps).await?)?;
     ensure!(gaps[0] > 0 && gaps.iter().rev().is_sorted(), "{gaps:?}");
-    ensure!(!browser.text().await?.contains("Live"), "the page claims to follow the cluster");
+
+    browser.open(&stage.dashboard.address("/audit?filter=Batch&gaps=on")).await?;
+    let classes =
+        browser.run("return [...new Set([...document.querySelectorAll('th + td')].map(it => it.innerText))]").await?;
+    ensure!(classes == json!(["batch"]), "{classes}");
     Ok(())
 }

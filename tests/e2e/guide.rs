@@ -1,7 +1,7 @@
 //! The guide in `docs/`: its links, its table of contents, its commands and its manifests.
 
-mod everyday;
-mod followed;
+pub(crate) mod everyday;
+pub(crate) mod followed;
 
 use std::{
     collections::BTreeSet,

@@ -3,6 +3,7 @@
 
 mod fields;
 mod print;
+mod tenant;
 
 use std::{collections::BTreeMap, process::ExitCode};
 
@@ -41,13 +42,14 @@ The command only reads, with your own permissions, and says which permission wou
 role bindings of the namespace, and marks those that the class does not manage. It shows the verdicts of nsclass \
 audit, which do not change its exit code.
 
-To tell the state, it needs get on the namespace, on its binding, and on its classes.
+To tell the state, it needs get on the namespace, on its binding, and on its classes. A tenant who may not read the \
+binding sees the objects of the class, which of them are locked, the quota in use, and the last failure.
 
 An object is marked ok if it follows its class now, !! if it fails, -- if it is kept or differs from its class, \
 and ?? if that is unknown.
 
-Exit code 0: everything is as it should be; 1: something is not, or you may not see enough to tell; 2: the command \
-failed.")]
+Exit code 0: everything is as it should be, or a tenant sees no failure; 1: something is not, or you may not see \
+enough to tell; 2: the command failed.")]
 pub(crate) struct Explain {
     /// The namespace; by default that of -n, or of the context
     #[arg(value_name = "NAMESPACE")]
@@ -121,9 +123,14 @@ async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
         explanation.notes.extend(wrong_fields(&reader.client, &*environment.kinds, &parts).await);
     }
 
-    print::print(&explanation, out)?;
+    if explanation.is_for_tenant {
+        tenant::print(&explanation, out)?;
+    } else {
+        print::print(&explanation, out)?;
+    }
     out.data(&explanation.data(is_complete))?;
-    Ok(if is_complete && explanation.is_fine() { ExitCode::SUCCESS } else { ExitCode::from(1) })
+    let is_fine = (is_complete && explanation.is_fine()) || explanation.is_fine_for_tenant();
+    Ok(if is_fine { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
 /// Says why the class gives the namespace no such object, or else suggests a similar name.

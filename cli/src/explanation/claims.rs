@@ -30,6 +30,13 @@ pub(crate) struct Claimed {
     pub(crate) name: String,
     pub(crate) exists: bool,
     pub(crate) state: String,
+    #[serde(skip)]
+    pub(crate) is_refused: bool,
+}
+
+/// Whether the operator has answered a claim, and not with a namespace.
+pub(crate) fn is_refused(claim: &NamespaceClaim) -> bool {
+    claim.ready().is_some_and(|ready| ready.status == "False")
 }
 
 /// `None` if the namespace is not a home.
@@ -89,6 +96,7 @@ impl Claimed {
         Self {
             name: name.to_owned(),
             exists: member.is_some(),
+            is_refused: home.claims.get(name).is_some_and(is_refused),
             state: member.map(|member| format!("{state}; {}", expiry(member))).unwrap_or(state),
         }
     }

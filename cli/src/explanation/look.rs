@@ -51,6 +51,7 @@ pub(crate) struct Seen {
     pub(super) halt: Option<String>,
     /// Whether the user may read the namespace, its binding and its classes.
     pub(crate) is_complete: bool,
+    pub(super) may_read_binding: bool,
     /// The rights that would show more.
     pub(super) lacking_rights: Vec<String>,
 }
@@ -115,6 +116,7 @@ pub(super) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
         is_earlier,
         halt,
         is_complete,
+        may_read_binding,
         lacking_rights,
     };
     Ok((seen, classes))

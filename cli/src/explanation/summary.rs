@@ -16,6 +16,7 @@ use nsclass_shared::{
         parse::{
             CompiledClass,
             inputs::{InputSource, InputValue},
+            secret_values::SecretValues,
             team::team_of,
         },
         render::skipped::Skipped,
@@ -32,7 +33,7 @@ use super::{
     claims::Claims,
     entitlements::{self, Quota, Table},
     look::Seen,
-    verdicts::{Evidence, Explained},
+    verdicts::{Evidence, Explained, Protection},
 };
 use crate::{
     guardrails::grant::Grant,
@@ -48,6 +49,8 @@ use crate::{
 /// Why a namespace has its objects, and what is wrong with them.
 pub(crate) struct Explanation {
     pub(crate) name: String,
+    /// Whether the user may read the namespace, but not its binding.
+    pub(crate) is_for_tenant: bool,
     /// The class, and who chose it. `None` if the user cannot see the namespace.
     pub(crate) class: Option<String>,
     /// Only the name of the class.
@@ -64,6 +67,8 @@ pub(crate) struct Explanation {
     pub(crate) inputs: Vec<InputValue>,
     /// The keys that the data of the Secrets of its class reads.
     keys_of_secrets: BTreeSet<String>,
+    /// The values of these keys.
+    pub(crate) secrets: SecretValues,
     /// As `nsclass audit` shows them. `None` if the user cannot see the namespace.
     pub(crate) guardrails: Option<Verdicts>,
     pub(crate) access: Table<Grant>,
@@ -88,13 +93,14 @@ pub(crate) struct Explanation {
 impl Explanation {
     /// For programs. It is complete if the user may see the namespace, its binding and the classes.
     pub(crate) fn data(&self, is_complete: bool) -> Value {
-        let object = |Explained { identity, class, verdict, faults, remarks, others, is_leaving }: &Explained| {
-            json!({
-                "group": identity.group, "kind": identity.kind, "name": identity.name, "class": class,
-                "problems": faults, "otherManagers": others, "leaving": is_leaving, "namespace": identity.namespace,
-                "state": verdict, "remarks": remarks,
-            })
-        };
+        let object =
+            |Explained { identity, class, verdict, faults, remarks, others, is_leaving, protection }: &Explained| {
+                json!({
+                    "group": identity.group, "kind": identity.kind, "name": identity.name, "class": class,
+                    "problems": faults, "otherManagers": others, "leaving": is_leaving, "namespace": identity.namespace,
+                    "state": verdict, "remarks": remarks, "locked": *protection == Protection::Locked,
+                })
+            };
         let failure = |failure @ Failure { object, reason, message }: &Failure| {
             json!({
                 "object": object.as_ref().map(ObjectIdentity::readable), "reason": reason.as_str(),
@@ -147,6 +153,13 @@ impl Explanation {
     /// Whether it requests a class, or still has objects of one.
     pub(crate) fn has_class(&self) -> bool {
         self.class_name.is_some() || !self.objects.is_empty()
+    }
+
+    /// Whether a tenant sees nothing wrong. In place of the binding, the last event in the namespace tells of a failure.
+    pub(crate) fn is_fine_for_tenant(&self) -> bool {
+        let is_failure =
+            |event: &Event| event.reason.as_deref().and_then(Reason::named).is_some_and(Reason::is_failure);
+        self.is_for_tenant && self.is_fine() && !self.events.iter().any(is_failure)
     }
 
     /// Whether everything is as it should be.
@@ -210,6 +223,11 @@ impl Seen {
             requested_class.zip(namespace).map(|(class, namespace)| classes.version(class, namespace, binding));
         let inputs = version.as_ref().zip(namespace).map(|(version, namespace)| inputs(version, namespace, classes));
 
+        let class = version.as_ref().and_then(Version::class);
+        let secrets = class
+            .zip(namespace)
+            .map(|(class, namespace)| SecretValues::of([class], &classes.variables(namespace, class)));
+
         let unbound_cause = self.unbound_cause(classes);
         let is_unbound = unbound_cause.is_some();
         let mut notes: Vec<String> = unbound_cause.into_iter().chain(self.notes(classes)).collect();
@@ -222,6 +240,8 @@ impl Seen {
 
         Explanation {
             keys_of_secrets: version.as_ref().map(keys_of_secrets).unwrap_or_default(),
+            secrets: secrets.unwrap_or_default(),
+            is_for_tenant: namespace.is_some() && !self.may_read_binding,
             name: self.name,
             class: namespace.map(choice),
             class_name: requested_class.map(str::to_owned),

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use nsclass_reconcile::{inventory::fate::Decision, namespace::Waiting, object::Failure};
 use nsclass_shared::{
     api::{BindingStatus, conditions, get_condition},
-    identity::ObjectIdentity,
-    names::{EXCEPT_ANNOTATION, SOURCE_VERSION_ANNOTATION},
+    identity::{ObjectIdentity, rank::Rank},
+    names::{DRIFT_ANNOTATION, EXCEPT_ANNOTATION, SOURCE_VERSION_ANNOTATION},
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -39,6 +39,26 @@ pub(crate) struct Explained {
     /// Other managers that write fields of it.
     pub(crate) others: Vec<String>,
     pub(crate) is_leaving: bool,
+    pub(crate) protection: Protection,
+}
+
+/// What happens to a tenant's change of an object, with the default `policies.lock`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Protection {
+    Locked,
+    Repaired,
+    None,
+}
+
+impl Protection {
+    fn of(found: &InspectedObject) -> Self {
+        let ObjectIdentity { group, kind, .. } = &found.object.identity;
+        match found.content().map(|object| &object["metadata"]["annotations"][DRIFT_ANNOTATION]) {
+            Some(drift) if drift == "Repair" && Rank::of(group, kind) == Rank::Plain => Self::Repaired,
+            Some(drift) if drift == "Repair" => Self::Locked,
+            _ => Self::None,
+        }
+    }
 }
 
 /// What the operator has said about a namespace, and what it would do there now.
@@ -98,6 +118,7 @@ impl Evidence<'_> {
             remarks,
             others: found.other_managers(),
             is_leaving: found.is_leaving(self.changes),
+            protection: Protection::of(found),
         }
     }
 
@@ -125,6 +146,7 @@ impl Evidence<'_> {
             remarks: vec![remark],
             others: Vec::new(),
             is_leaving: false,
+            protection: Protection::None,
         })
     }
 
@@ -159,6 +181,7 @@ impl Evidence<'_> {
             remarks: Vec::new(),
             others: Vec::new(),
             is_leaving: false,
+            protection: Protection::None,
         };
         objects.chain(items).collect::<BTreeMap<_, _>>().into_iter().map(absent).collect()
     }

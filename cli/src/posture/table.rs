@@ -60,7 +60,7 @@ impl Check {
 pub(crate) struct Row {
     pub(crate) name: String,
     pub(crate) class: Option<String>,
-    team: Option<String>,
+    pub(crate) team: Option<String>,
     pub(crate) state: State,
     pub(crate) judged: Option<bool>,
     #[serde(flatten)]

@@ -2,7 +2,8 @@
 
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::{
-    Browser, ControlPlane, Identity, Operator, OperatorOptions, PATIENT_LEADER, World, eventually, lacks, nsclass,
+    Browser, ControlPlane, Identity, Operator, OperatorOptions, Options, PATIENT_LEADER, World, eventually, http_get,
+    lacks, nsclass,
 };
 use serde_json::{Value, json};
 
@@ -41,8 +42,9 @@ async fn c102_c105_nothing_is_green_without_a_leader_or_a_connection() -> Result
     if lacks(nsclass_testkit::browser::programs()) {
         return Ok(());
     }
-    let cp = ControlPlane::exclusive().await?;
-    let operator = Operator::start(&cp, OperatorOptions::default()).await?;
+    let mut cp = ControlPlane::start(Options::default()).await?;
+    let options = OperatorOptions { config: PATIENT_LEADER.to_owned(), ..OperatorOptions::default() };
+    let operator = Operator::start(&cp, options).await?;
     let world = World::new(&cp, "stale");
     world.class("std", json!({ "resources": [config_map(&json!({}))] })).await?;
     world.namespace("shop").of_class("std").create().await?;
@@ -60,7 +62,19 @@ async fn c102_c105_nothing_is_green_without_a_leader_or_a_connection() -> Result
     dashboard.program.resume()?;
     browser.shows("the connection is back", &["Live"]).await?;
 
-    drop(operator);
+    cp.pause_api_server()?;
+    let stalled = browser.shows("an API server that hangs", &["Stale", "The API server does not answer"]).await;
+    let is_green_meanwhile = is_green(&browser).await;
+    cp.resume_api_server()?;
+    stalled?;
+    ensure!(!is_green_meanwhile?);
+    browser.shows("the API server is back", &["Live", "Ready"]).await?;
+
+    browser.open(&dashboard.address("/audit")).await?;
+    browser.shows("the audit", &["Live"]).await?;
+    operator.program().terminate().await?;
+    browser.shows("the open audit", &["Stale", "No controller works"]).await?;
+    ensure!(!is_green(&browser).await?);
     let class = format!("/classes/{}", world.name("std"));
     for (path, state) in
         [("/", "stale"), (&class, "when a controller last looked"), ("/namespaces", "stale"), (&namespace, "Stale")]
@@ -71,8 +85,12 @@ async fn c102_c105_nothing_is_green_without_a_leader_or_a_connection() -> Result
     }
 
     browser.open(&dashboard.address("/audit")).await?;
+    let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
+    browser.shows("the controller is back", &["Live"]).await?;
     dashboard.program.kill()?;
-    browser.shows("the end of the command", &["Disconnected"]).await
+    browser.shows("the end of the command", &["Disconnected"]).await?;
+    let _restarted = Dashboard::on_port(&cp, &Identity::Admin, dashboard.listens.port()).await?;
+    browser.shows("another dashboard", &["Disconnected", "Open the address that nsclass dashboard has printed"]).await
 }
 
 #[tokio::test]
@@ -117,6 +135,11 @@ async fn c101_an_edit_of_an_included_class_is_followed_to_its_halt_and_shows_no_
         (format!("/namespaces/{last}"), title.as_str()),
         (format!("/classes/{team}/revisions"), &title),
         (format!("/classes/{}/revisions", world.name("base")), "1 namespace"),
+        (
+            format!("/classes/{}/revisions", world.name("base")),
+            "hidden value password has changed, which changes Secret login",
+        ),
+        (format!("/classes/{}", world.name("base")), "which includes this class, has halted"),
     ] {
         browser.open(&dashboard.address(&path)).await?;
         browser.shows(&path, &[text]).await?;
@@ -144,4 +167,50 @@ async fn c101_a_mistyped_class_has_its_repair_and_counts_and_searches_are_right(
     let text = browser.text().await?;
     ensure!(!text.contains("failing"), "{text}");
     Ok(())
+}
+
+#[tokio::test]
+async fn c38_c101_no_page_shows_a_value_that_can_fill_a_secret() -> Result<()> {
+    let cp = ControlPlane::exclusive().await?;
+    let options = OperatorOptions { config: PATIENT_LEADER.to_owned(), ..OperatorOptions::default() };
+    let (_operator, world) = (Operator::start(&cp, options).await?, World::new(&cp, "private"));
+    let secret = |metadata: Value, value: Value| json!({ "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": { "a": value } });
+    let each = json!({ "name": "code-{{ .Item | sha256sum | trunc 8 }}", "annotations": { "nsclass.io/for-each": ".Inputs.codes" } });
+    let items = [
+        secret(json!({ "name": "twice" }), json!("{{ .Inputs.pin }}")),
+        secret(each, json!("{{ .Item }}")),
+        secret(json!({ "name": "number" }), json!(47_114_711)),
+    ];
+    let inputs = json!({ "pin": {}, "codes": { "type": "list", "default": ["private-default"] } });
+    world.class("std", json!({ "inputs": inputs, "resources": items })).await?;
+    let namespace = world.namespace("shop").of_class("std").annotation("var.nsclass.io/codes", "private-code");
+    namespace
+        .label("var.nsclass.io/pin", "private-label")
+        .annotation("var.nsclass.io/pin", "private-annotation")
+        .create()
+        .await?;
+    let (class, shop) = (format!("/classes/{}", world.name("std")), format!("/namespaces/{}", world.name("shop")));
+    let dashboard = Dashboard::start(&cp, &Identity::Admin).await?;
+    dashboard.says(&shop, &["expected string", "var.nsclass.io/pin", "<code>***</code>"]).await?;
+
+    for path in ["/", "/namespaces", "/audit", &class, &format!("{class}/revisions"), &shop] {
+        let (_, page) = http_get(dashboard.listens, &format!("{}{path}", dashboard.root)).await?;
+        let secrets = ["private-default", "private-code", "private-label", "private-annotation", "47114711"];
+        ensure!(secrets.iter().all(|secret| !page.contains(secret)), "{path}: {page}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c101_a_home_whose_claims_are_all_refused_is_listed_with_its_budget() -> Result<()> {
+    let (cp, _operator) = crate::helpers::claims::shared().await?;
+    let home = crate::helpers::claims::Team::new(cp, "poor", 1, "cpu=500m").await?;
+    home.claim("a", "1h").await?;
+    home.says("a", "OverBudget").await?;
+
+    let dashboard = Dashboard::start(cp, &Identity::Admin).await?;
+    dashboard
+        .says("/homes", &["poor</strong><span>0 namespaces", "1 refused claim", "requests.cpu: 0 of 500m"])
+        .await?;
+    dashboard.says("/namespaces/poor", &[r#"aria-label="refused""#]).await
 }

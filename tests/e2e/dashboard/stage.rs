@@ -1,6 +1,6 @@
 //! A cluster with a little of everything, and a dashboard.
 
-use std::{fs, net::SocketAddr, sync::Arc};
+use std::{fs, net::SocketAddr, path::PathBuf, sync::Arc};
 
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
@@ -49,22 +49,31 @@ pub(super) struct Dashboard {
     pub(super) listens: SocketAddr,
     /// What all paths begin with.
     pub(super) root: String,
+    pub(super) kubeconfig: PathBuf,
 }
 
 impl Dashboard {
     pub(super) async fn start(cp: &ControlPlane, user: &Identity) -> Result<Self> {
+        Self::on_port(cp, user, 0).await
+    }
+
+    pub(super) async fn on_port(cp: &ControlPlane, user: &Identity, port: u16) -> Result<Self> {
         let name = if *user == Identity::Admin { "dashboard-admin" } else { "dashboard-tenant" };
         let kubeconfig = cp.kubeconfig(name, user)?;
         // The name of the context is in the pictures.
         fs::write(&kubeconfig, fs::read_to_string(&kubeconfig)?.replace("nsclass-tests", "production"))?;
-        let program = Program::named("nsclass").arg("dashboard").env("KUBECONFIG", kubeconfig).start().await?;
+        let program = Program::named("nsclass")
+            .args(["dashboard", &format!("--port={port}")])
+            .env("KUBECONFIG", &kubeconfig)
+            .start()
+            .await?;
         let address = program.eventually("the dashboard prints its address", async || {
             let said = program.stdout()?;
             Ok(said.split_whitespace().find_map(|word| word.strip_prefix("http://")).context("no address")?.to_owned())
         });
         let address = address.await?;
         let (listens, root) = address.trim_end_matches('/').split_once('/').context("no token")?;
-        Ok(Self { program, listens: listens.parse()?, root: format!("/{root}") })
+        Ok(Self { program, listens: listens.parse()?, root: format!("/{root}"), kubeconfig })
     }
 
     pub(super) fn address(&self, path: &str) -> String {

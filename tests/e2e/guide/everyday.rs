@@ -32,7 +32,8 @@ async fn every_everyday_task_has_its_effect_with_the_default_values_of_the_chart
     Ok(())
 }
 
-async fn install(cp: &ControlPlane, reader: &Reader) -> Result<Operator> {
+/// Installs the chart with its default values, and starts a controller with its account.
+pub(crate) async fn install(cp: &ControlPlane, reader: &Reader) -> Result<Operator> {
     reader.run("helm install nsclass deploy/chart -n nsclass-system --create-namespace").await?;
     reader.run("kubectl wait crd --all --for=condition=Established").await?;
 
@@ -161,7 +162,9 @@ impl Admin {
 
     async fn show_rules(&mut self) -> Result<()> {
         let explain = "nsclass explain shop --as dana --as-group shop-devs";
-        ensure!(self.reader.run(explain).await.is_err(), "the team needs no further role");
+        let said = self.reader.run(explain).await?;
+        says(&said, &["NetworkPolicy same-namespace: locked", "requests.cpu: 16 allowed", "NamespaceClass tenant"])?;
+        ensure!(!said.contains("??") && !said.contains("Inputs"), "{said}");
 
         self.follow("Let a team see its rules").await?;
         eventually(explain, async || {

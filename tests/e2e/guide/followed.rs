@@ -275,7 +275,7 @@ async fn the_api_server_and_the_webhook_accept_every_manifest_of_the_guide() -> 
 }
 
 /// Runs commands as a reader of the guide would, in a directory with the repository's `deploy`.
-pub(super) struct Reader {
+pub(crate) struct Reader {
     dir: ScratchDir,
     path: OsString,
     kubeconfig: PathBuf,
@@ -284,7 +284,7 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub(super) async fn at(cp: &ControlPlane) -> Result<Self> {
+    pub(crate) async fn at(cp: &ControlPlane) -> Result<Self> {
         let dir = ScratchDir::new("nsclass-reader-")?;
         symlink(fs::canonicalize(ROOT)?.join("deploy"), dir.path().join("deploy"))?;
         let mut path = vec![assets::find(&assets::HELM)?, assets::find(&assets::KUBECTL)?];
@@ -376,7 +376,7 @@ impl Reader {
     }
 
     /// Runs commands in a shell until one fails, and returns their output. Helm skips the hooks of the chart, because they are pods.
-    pub(super) async fn run(&self, commands: &str) -> Result<String> {
+    pub(crate) async fn run(&self, commands: &str) -> Result<String> {
         let script =
             format!("{}\nset -euxo pipefail\nhelm() {{ command helm \"$@\" --no-hooks; }}\n{commands}", self.profile);
         let mut bash = Command::new("bash");

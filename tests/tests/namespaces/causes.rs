@@ -275,7 +275,11 @@ async fn c38_c81_a_tenant_sees_why_something_is_missing_but_no_secret_and_no_oth
     let (tenant, name) = (Identity::user("tenant", &["devs"]), world.name("pay"));
     let sees = async |words: &str| {
         eventually(format!("the tenant sees {words}"), async || {
-            let (_, said) = super::plan::nsclass(&cp, &tenant, &["explain", &name]).await?;
+            let (code, said) = super::plan::nsclass(&cp, &tenant, &["explain", &name]).await?;
+            ensure!(
+                (code == 0) == said.contains("has everything") && said.contains("RoleBinding team: locked"),
+                "{said}"
+            );
             says(&said, &[words]).map(|()| said)
         })
         .await

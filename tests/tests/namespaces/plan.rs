@@ -232,16 +232,10 @@ async fn c81_explain_shows_objects_fields_and_other_managers() -> Result<()> {
     });
     world.cp.apply_yaml(&binding.to_string()).await?;
     nsclass_testkit::eventually("the tenant sees her objects", async || {
-        let (_, said) = nsclass(world.cp, &Identity::user(tenant.clone(), &[]), &["explain", &name]).await?;
-        says(
-            &said,
-            &[
-                "ConfigMap about",
-                "?? ConfigMap a\n",
-                "unknown: you cannot read RoleBindings",
-                "you see more with the permission to get namespaceclassbinding ",
-            ],
-        )
+        let (code, said) = nsclass(world.cp, &Identity::user(tenant.clone(), &[]), &["explain", &name]).await?;
+        ensure!(code == 0 && !said.contains("??") && said.matches("cannot").count() == 1, "{said}");
+        let class = format!("ask a cluster admin who manages NamespaceClass {}", world.name("std"));
+        says(&said, &["ConfigMap about: changes of its fields are undone", &class, "get namespaceclassbinding "])
     })
     .await
 }

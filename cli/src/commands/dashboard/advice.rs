@@ -1,13 +1,16 @@
-//! What to do about a condition: the remedy of `docs/reference/conditions.md`, and a command that helps.
+//! What to do about a condition: the remedy of `docs/reference/conditions.md`, and the commands that repair it.
+//!
+//! The reason and the objects choose a command, and never the words of a message. A reason that needs a decision has none.
 
 use nsclass_reconcile::rollout::promote_command;
 use nsclass_shared::{
     api::ClassStatus,
     class::parse::inputs::{InputSource, InputValue},
-    names::{CLASS_LABEL, GUARDED_PREFIX},
+    names::{CLASS_LABEL, GUARDED_PREFIX, SUSPEND_ANNOTATION},
     reason::{Reason, Remark},
     text::nearest,
 };
+use serde_json::{Value, json};
 
 use super::cluster::{Cluster, NO_BINDING, State};
 use crate::escape::shell;
@@ -36,63 +39,78 @@ pub(super) fn of_namespaces(
     class: &str,
     namespaces: &[&str],
 ) -> Option<Advice> {
-    let namespace = namespaces[0];
     if reason == NO_BINDING {
         return Some(Advice {
             meaning: "The namespace has a class label and no binding, so it has not got its objects.",
             remedy: "if that lasts, check that a controller leads, and that the namespace is in its scope",
-            commands: vec![format!("nsclass explain {}", shell(namespace))],
+            commands: Vec::new(),
         });
     }
 
     let reason = Reason::named(reason)?;
     let label = |class: &str| set_key("label", namespaces, &format!("{CLASS_LABEL}={class}"));
-    let class_meant = class_meant(cluster, class, namespaces);
-    let back_to_class = label(class);
-    let class = shell(class);
-    let namespace = shell(namespace);
-    let command = match reason {
-        Reason::BindingRecorded | Reason::Applying | Reason::NamespaceTerminating => None,
-        Reason::ClassNotFound => Some(class_meant.map_or_else(|| "kubectl get namespaceclasses".to_owned(), label)),
-        Reason::ClassInvalid
-        | Reason::DuplicateResource
-        | Reason::GVKDenied
-        | Reason::InvalidManifest
-        | Reason::InventoryTooLarge => Some(format!("kubectl edit namespaceclass {class}")),
-        Reason::TeamNotFound => Some("kubectl get namespaceteams".to_owned()),
-        Reason::OptingOut => Some(back_to_class),
-        Reason::KindNotFound => Some("kubectl get customresourcedefinitions".to_owned()),
-        Reason::KindUnreachable => Some("kubectl get apiservices".to_owned()),
-        Reason::Forbidden => Some("nsclass rbac-check".to_owned()),
-        Reason::QuotaExceeded => Some(format!("kubectl describe quota --namespace {namespace}")),
-        Reason::OutOfScope | Reason::OtherInstance => Some(format!("kubectl get namespace {namespace} --show-labels")),
-        Reason::LicenceRequired => Some("nsclass licence show".to_owned()),
-        Reason::RenderFailed
-        | Reason::SourceNotFound
-        | Reason::NotOwned
-        | Reason::Unrecorded
-        | Reason::Drifted
-        | Reason::ApplyConflict
-        | Reason::ImmutableField
-        | Reason::AdmissionDenied
-        | Reason::AdmissionChanged
-        | Reason::ApplyFailed
-        | Reason::DeleteFailed
-        | Reason::DeleteBlocked
-        | Reason::InventoryCorrupted
-        | Reason::Suspended => Some(format!("nsclass explain {namespace}")),
+    let has_class = cluster.classes.by_name.get(class).is_some_and(|class| !class.is_deleted);
+    let mut remedy = reason.remedy_in(message);
+    let commands = match reason {
+        Reason::ClassNotFound => Vec::from_iter(class_meant(cluster, class, namespaces).map(label)),
+        Reason::OptingOut if has_class => vec![label(class)],
+        Reason::OptingOut => {
+            remedy =
+                "to keep the objects, create the class again before that time, or suspend its namespaces until then";
+            let selector = shell(&format!("{CLASS_LABEL}={class}"));
+            let unlabelled = namespaces.iter().filter(|name| !cluster.has_label(name, CLASS_LABEL));
+            let by_name = unlabelled.map(|name| format!("nsclass suspend --namespace {}", shell(name)));
+            let by_label = format!(
+                "kubectl annotate namespace -l {selector} {SUSPEND_ANNOTATION}=true --overwrite --field-manager=nsclass"
+            );
+            let has_labelled = namespaces.iter().any(|name| cluster.has_label(name, CLASS_LABEL));
+            has_labelled.then_some(by_label).into_iter().chain(by_name).collect()
+        }
+        Reason::Suspended if !has_class && !class.is_empty() => {
+            remedy = "create the class again before you resume the namespace, or it loses its objects";
+            Vec::new()
+        }
+        Reason::Suspended => {
+            let is_suspended = |name: &&&str| cluster.labelled.by_name.get(**name).is_some_and(|it| it.is_suspended);
+            let own = namespaces
+                .iter()
+                .filter(is_suspended)
+                .map(|name| format!("nsclass resume --namespace {}", shell(name)));
+            resume_classes(cluster, class).into_iter().chain(own).collect()
+        }
+        Reason::Forbidden => vec!["nsclass rbac-check --for-apply | kubectl apply -f -".to_owned()],
+        _ => Vec::new(),
     };
+    Some(Advice { meaning: reason.meaning(), remedy, commands })
+}
 
-    Some(Advice { meaning: reason.meaning(), remedy: reason.remedy_in(message), commands: Vec::from_iter(command) })
+fn resume_classes(cluster: &Cluster, class: &str) -> Vec<String> {
+    cluster.suspended_parts(class).map(|part| format!("nsclass resume {}", shell(part))).collect()
 }
 
 /// The command that gives a namespace another value for an input.
-pub(super) fn of_input(namespace: &str, team: Option<&str>, input: &InputValue) -> String {
-    if let Some(team) = team.filter(|_| input.source == InputSource::Team) {
-        return format!("kubectl edit namespaceteam {}", shell(team));
+pub(super) fn of_input(cluster: &Cluster, namespace: &str, input: &InputValue) -> String {
+    let key = format!("{GUARDED_PREFIX}{}", input.name);
+    let patch = |object: &str, name: &str, patch: Value| {
+        format!(
+            "kubectl patch {object} {} --type=merge -p {} --field-manager=nsclass",
+            shell(name),
+            shell(&patch.to_string())
+        )
+    };
+    match (input.source, cluster.team_of(namespace)) {
+        (InputSource::Team, Some(team)) => {
+            patch("namespaceteam", team, json!({ "spec": { "inputs": { &input.name: "VALUE" } } }))
+        }
+        (InputSource::Label, _) => set_key("label", &[namespace], &format!("{key}=VALUE")),
+        // A label and an annotation must not differ.
+        _ if cluster.has_label(namespace, &key) => patch(
+            "namespace",
+            namespace,
+            json!({ "metadata": { "labels": { &key: "VALUE" }, "annotations": { &key: "VALUE" } } }),
+        ),
+        _ => set_key("annotate", &[namespace], &format!("{key}=VALUE")),
     }
-    let verb = if input.source == InputSource::Label { "label" } else { "annotate" };
-    set_key(verb, &[namespace], &format!("{GUARDED_PREFIX}{}=VALUE", input.name))
 }
 
 fn set_key(verb: &str, namespaces: &[&str], key: &str) -> String {
@@ -100,14 +118,17 @@ fn set_key(verb: &str, namespaces: &[&str], key: &str) -> String {
     format!("kubectl {verb} namespace {} {} --overwrite --field-manager=nsclass", names.join(" "), shell(key))
 }
 
-/// The commands that the message of a halt names. They are built here, because the message can quote tenants.
+/// The command that ends a halt.
 pub(super) fn of_halt(class: &str, status: &ClassStatus) -> Vec<String> {
-    let message = status.halt().unwrap_or_default();
+    let Some(revision) = status.revision else { return Vec::new() };
     let class = shell(class);
-    let promote = status.revision.map(|revision| promote_command(&class, revision));
-    let promote = promote.map(|promote| if message.ends_with(" --full") { promote + " --full" } else { promote });
-    let others = ["undo", "resume"].map(|verb| format!("nsclass rollout {verb} {class}"));
-    others.into_iter().chain(promote).filter(|command| message.contains(command)).collect()
+    let is_untried = status.halted_by.as_ref().is_none_or(Vec::is_empty);
+    let is_undo = status.rollout_record.as_ref().is_some_and(|record| record.earlier_revisions.contains(&revision));
+    vec![match (is_untried, is_undo) {
+        (true, _) => promote_command(&class, revision),
+        (false, true) => promote_command(&class, revision) + " --full",
+        (false, false) => format!("nsclass rollout undo {class}"),
+    }]
 }
 
 /// For the reason of a class's condition, if it needs attention. With [`State::Waiting`], it can be intended.
@@ -116,17 +137,15 @@ pub(super) fn of_class(cluster: &Cluster, reason: &str, class: &str, status: &Cl
     let name = shell(class);
 
     let (state, commands) = match remark {
-        Remark::Invalid => (State::Failing, vec![format!("kubectl edit namespaceclass {name}")]),
+        Remark::Invalid | Remark::SelectionRefused => (State::Failing, Vec::new()),
         Remark::RolloutHalted => (State::Failing, of_halt(class, status)),
-        Remark::SelectionRefused => (State::Failing, vec!["nsclass check".to_owned()]),
         Remark::RemovalsPaced => (State::Waiting, vec![format!("nsclass allow-removals {name} --for 1h")]),
-        Remark::Suspended => (State::Waiting, vec![format!("nsclass resume {name}")]),
+        Remark::Suspended => (State::Waiting, resume_classes(cluster, class)),
         Remark::RolloutPaused => {
             let source = cluster.rollout_of(class).map_or(class, |(source, _)| source);
             (State::Waiting, vec![format!("nsclass rollout resume {}", shell(source))])
         }
-        Remark::SelectorsOverlap => (State::Waiting, vec![format!("kubectl edit namespaceclass {name}")]),
-        Remark::KeptByAnother => (State::Waiting, Vec::new()),
+        Remark::SelectorsOverlap | Remark::KeptByAnother => (State::Waiting, Vec::new()),
         // These need no action, or repeat the state of the namespaces or another condition.
         Remark::Valid
         | Remark::NotAccepted

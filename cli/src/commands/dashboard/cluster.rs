@@ -8,15 +8,16 @@ use kube::{
     api::DynamicObject,
     runtime::watcher::{Error, Event, Result},
 };
-use nsclass_reconcile::class::status::NamespaceSummary;
+use nsclass_reconcile::{claims::home_of, class::status::NamespaceSummary};
 use nsclass_runtime::sentence;
 use nsclass_shared::{
-    api::{ClassStatus, Rollout, conditions, get_condition},
+    api::{ClassStatus, Exception, OnDelete, Rollout, conditions, get_condition},
     class::parse::{OwnRollout, rollout_source, team::team_of},
     config::Settings,
-    names::{CLASS_LABEL, WHEN_ANNOTATION},
+    names::{CLAIMS_PREFIX, CLASS_LABEL, HOME_USAGE_ANNOTATION, WHEN_ANNOTATION},
     reason::Reason,
-    scope::Verdict,
+    scope::{Selector, Verdict},
+    suspension::is_suspended,
 };
 use serde_json::Value;
 
@@ -35,8 +36,6 @@ pub(super) struct Cluster {
     pub(super) labelled: WatchedObjects<Labelled>,
     pub(super) processes: Processes,
     settings: Option<Settings>,
-    /// The number of changes so far.
-    changes: u64,
 }
 
 /// The objects of a watch.
@@ -53,6 +52,8 @@ pub(super) struct WatchedObjects<T> {
 /// A class.
 pub(super) struct Class {
     pub(super) status: ClassStatus,
+    pub(super) is_suspended: bool,
+    pub(super) is_deleted: bool,
     /// The kind, the name and the condition of each of its own items. Several items can have one name.
     pub(super) items: Vec<[String; 3]>,
     pub(super) includes: Vec<String>,
@@ -64,8 +65,11 @@ pub(super) struct Class {
 
 /// The labels of a namespace.
 pub(super) struct Labelled {
-    labels: BTreeMap<String, String>,
+    pub(super) labels: BTreeMap<String, String>,
     is_deleted: bool,
+    pub(super) is_suspended: bool,
+    /// In a home: its counts and its budget, and how much of them is used.
+    pub(super) usage: Option<String>,
     /// How it is shown while it has a class label and no binding.
     unbound: Namespace,
 }
@@ -83,8 +87,9 @@ pub(super) struct Namespace {
     pub(super) removal: Option<Timestamp>,
     /// Whether that class has given it objects.
     pub(super) has_objects_of_class: bool,
-    /// The value of `Cluster::changes` when its binding last changed.
-    change: u64,
+    /// Whether objects are deleted at the time of its `removal`, and not only released.
+    pub(super) loses_objects: bool,
+    pub(super) exceptions: Vec<Exception>,
 }
 
 /// Whether a namespace has the latest edit of its class.
@@ -113,9 +118,10 @@ fn describe(item: &Value) -> [String; 3] {
 
 impl Cluster {
     pub(super) fn on_class(&mut self, event: Result<Event<DynamicObject>>) {
-        self.changes += 1;
         self.classes.on(event, |class| Class {
             status: ClassStatus::of(&class).unwrap_or_default(),
+            is_suspended: is_suspended(class.annotations()),
+            is_deleted: class.metadata.deletion_timestamp.is_some(),
             items: class.data["spec"]["resources"].as_array().into_iter().flatten().map(describe).collect(),
             rollout: serde_json::from_value(class.data["spec"]["rollout"].clone()).ok(),
             // Only their keys, because a value can fill a Secret.
@@ -136,32 +142,25 @@ impl Cluster {
     }
 
     pub(super) fn on_binding(&mut self, event: Result<Event<DynamicObject>>) {
-        self.changes += 1;
-        self.bindings.on(event, |object| Namespace::of(object, self.changes));
+        self.bindings.on(event, Namespace::of);
     }
 
     pub(super) fn on_namespace(&mut self, event: Result<Event<DynamicObject>>) {
-        self.changes += 1;
         self.labelled.on(event, |object| Labelled {
             unbound: Namespace::unbound(&object.name_any(), object.labels(), self.settings.as_ref()),
             is_deleted: object.metadata.deletion_timestamp.is_some(),
+            is_suspended: is_suspended(object.annotations()),
+            usage: object.annotations().get(HOME_USAGE_ANNOTATION).cloned(),
             labels: object.metadata.labels.unwrap_or_default(),
         });
     }
 
     pub(super) fn on_operator(&mut self, processes: Processes, settings: Option<Settings>) {
-        if processes != self.processes {
-            self.changes += 1;
-        }
         self.processes = processes;
         self.settings = settings.or(self.settings.take());
 
         for (name, labelled) in &mut self.labelled.by_name {
-            let unbound = Namespace::unbound(name, &labelled.labels, self.settings.as_ref());
-            if unbound.state != labelled.unbound.state {
-                self.changes += 1;
-            }
-            labelled.unbound = unbound;
+            labelled.unbound = Namespace::unbound(name, &labelled.labels, self.settings.as_ref());
         }
     }
 
@@ -172,6 +171,10 @@ impl Cluster {
 
     pub(super) fn namespace(&self, name: &str) -> Option<&Namespace> {
         self.bindings.by_name.get(name).or_else(|| self.unbound(name))
+    }
+
+    pub(super) fn has_label(&self, namespace: &str, key: &str) -> bool {
+        self.labelled.by_name.get(namespace).is_some_and(|labelled| labelled.labels.contains_key(key))
     }
 
     pub(super) fn team_of(&self, namespace: &str) -> Option<&str> {
@@ -192,12 +195,6 @@ impl Cluster {
         let staying = self.labelled.by_name.iter().filter(|(_, labelled)| !labelled.is_deleted);
         let count = staying.filter(|(name, labelled)| lacks_class(settings, name, &labelled.labels)).count();
         self.labelled.is_complete.then_some(count)
-    }
-
-    /// A number that changes with every change, or only with those of one namespace.
-    pub(super) fn version(&self, namespace: Option<&str>) -> u64 {
-        let change = |name| self.bindings.by_name.get(name).map_or(0, |namespace| namespace.change);
-        namespace.map_or(self.changes, change)
     }
 
     pub(super) fn is_complete(&self) -> bool {
@@ -240,6 +237,29 @@ impl Cluster {
         including
     }
 
+    /// The suspended ones among this class and those that it includes.
+    pub(super) fn suspended_parts(&self, class: &str) -> impl Iterator<Item = &str> {
+        let suspended =
+            self.classes.by_name.iter().filter(|(_, part)| part.is_suspended).map(|(name, _)| name.as_str());
+        suspended.filter(move |part| *part == class || self.including(part).contains(class))
+    }
+
+    /// The namespaces of a class that get an edit first.
+    pub(super) fn canaries(&self, class: &str) -> Vec<&Namespace> {
+        let canary = self.rollout_of(class).and_then(|(_, rollout)| rollout.canary.as_ref());
+        let Some(selector) = canary.and_then(|canary| Selector::with_patterns(canary).ok()) else { return Vec::new() };
+        let labels = |namespace: &Namespace| self.labelled.by_name.get(&namespace.summary.namespace);
+        self.of_class(class)
+            .filter(|namespace| labels(namespace).is_some_and(|it| selector.matches(&it.labels)))
+            .collect()
+    }
+
+    /// The namespaces that may claim others.
+    pub(super) fn homes(&self) -> impl Iterator<Item = (&String, &Labelled)> {
+        let may_claim = |labelled: &Labelled| labelled.labels.keys().any(|key| key.starts_with(CLAIMS_PREFIX));
+        self.labelled.by_name.iter().filter(move |(name, labelled)| may_claim(labelled) && home_of(name).is_none())
+    }
+
     /// How many namespaces have one of the classes that include this class.
     pub(super) fn count_through_includes(&self, name: &str) -> usize {
         let including = self.including(name);
@@ -247,6 +267,12 @@ impl Cluster {
             return 0;
         }
         self.namespaces().filter(|namespace| including.contains(namespace.class.as_str())).count()
+    }
+
+    /// Whether it is behind, or an exception or an override has kept the edit from an object.
+    pub(super) fn lacks_edit(&self, namespace: &Namespace) -> bool {
+        let latest = self.classes.by_name.get(&namespace.class).and_then(|class| class.status.revision);
+        self.is_behind(namespace) || namespace.summary.left_out.iter().any(|(edit, _)| Some(*edit) == latest)
     }
 
     /// Whether the rollout of its class has not reached a namespace yet.
@@ -316,7 +342,8 @@ impl Namespace {
             slips: None,
             removal: None,
             has_objects_of_class: false,
-            change: 0,
+            loses_objects: false,
+            exceptions: Vec::new(),
         }
     }
 
@@ -330,14 +357,20 @@ impl Namespace {
         }
     }
 
-    /// Whether the overview names it: it fails, is suspended, or has not got its class.
+    /// Whether its objects wait for their deletion, and can still be saved.
+    pub(super) fn will_be_emptied(&self) -> bool {
+        self.loses_objects && self.summary.says(&[Reason::OptingOut])
+    }
+
+    /// Whether the overview names it: it fails, is suspended, has not got its class, or will lose its objects.
     pub(super) fn needs_attention(&self) -> bool {
         self.state == State::Failing
+            || self.will_be_emptied()
             || self.summary.reason == NO_BINDING
             || self.summary.says(&[Reason::Suspended, Reason::LicenceRequired])
     }
 
-    fn of(object: DynamicObject, change: u64) -> Self {
+    fn of(object: DynamicObject) -> Self {
         let name = object.name_any();
         let class = object.data["spec"]["className"].as_str().unwrap_or_default().to_owned();
         let binding = match binding(object) {
@@ -354,7 +387,8 @@ impl Namespace {
                     slips: None,
                     removal: None,
                     has_objects_of_class: true,
-                    change,
+                    loses_objects: false,
+                    exceptions: Vec::new(),
                 };
             }
         };
@@ -370,12 +404,15 @@ impl Namespace {
                 .map(|ready| ready.message.clone())
                 .unwrap_or_default(),
             slips: get_condition(&status.conditions, conditions::MISTYPED_KEYS).map(|slips| slips.message.clone()),
+            loses_objects: removal.is_some()
+                && !status.inventory.is_empty()
+                && (status.on_delete == OnDelete::Delete || status.selected),
             has_objects_of_class: !status.inventory.is_empty() && status.requested_class == binding.spec.class_name,
             class: if is_leaving { binding.spec.class_name } else { status.requested_class },
             removal,
             summary,
             state,
-            change,
+            exceptions: status.exceptions,
         }
     }
 }
@@ -404,22 +441,19 @@ pub(super) mod tests {
         for event in [Event::Init, Event::InitApply(a), Event::InitApply(b.clone()), Event::InitDone] {
             cluster.on_binding(Ok(event));
         }
-        let all = cluster.version(None);
-        let of_b = cluster.version(Some("b"));
         cluster.on_binding(Ok(Event::Init));
         assert_eq!(cluster.bindings.by_name.len(), 2);
         for event in [Event::InitApply(b), Event::InitDone] {
             cluster.on_binding(Ok(event));
         }
         assert_eq!(cluster.bindings.by_name.keys().collect::<Vec<_>>(), ["b"]);
-        assert!(cluster.version(None) != all && cluster.version(Some("b")) != of_b && cluster.version(Some("a")) == 0);
     }
 
     #[test]
     fn c105_a_namespace_fails_only_for_the_reasons_of_the_alert() {
         let states =
             [("Unknown", "OutOfScope"), ("Unknown", "KindUnreachable"), ("False", "Suspended"), ("False", "Newer")]
-                .map(|(ready, reason)| Namespace::of(namespace("a", "std", ready, reason), 0).state);
+                .map(|(ready, reason)| Namespace::of(namespace("a", "std", ready, reason)).state);
         assert_eq!(states, [State::OutOfScope, State::Failing, State::Waiting, State::Failing]);
     }
 

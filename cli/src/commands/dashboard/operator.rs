@@ -18,6 +18,7 @@ use nsclass_shared::{
 use crate::preview::reader::{Operator, Reader};
 
 pub(super) const UNDO_RELEASE: &str = "nsclass release --undo";
+pub(super) const NO_ANSWER: &str = "the API server does not answer";
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The state of one process, with a sentence about it.
@@ -40,6 +41,24 @@ pub(super) struct Processes {
     pub(super) webhook: Health,
     /// Whether their configuration was read. Otherwise the defaults stand in for it.
     pub(super) knows_scope: bool,
+    /// Whether `nsclass release` keeps the controllers from leading.
+    pub(super) is_released: bool,
+    /// Whether the API server hangs, or cannot be reached.
+    pub(super) has_no_answer: bool,
+}
+
+impl Processes {
+    /// A word for `script.js`, and why the states cannot be trusted, if they cannot.
+    pub(super) fn trust(&self) -> (&'static str, Option<&'static str>) {
+        match self.controller {
+            _ if self.has_no_answer => ("stale", Some("The API server does not answer, so the states are stale.")),
+            Health::Up(_) => ("on", None),
+            Health::Down(_) => ("stale", Some("No controller works, so the states are stale.")),
+            Health::Unknown(_) => {
+                ("unknown", Some("It is unknown whether a controller works, so the states can be stale."))
+            }
+        }
+    }
 }
 
 /// Reads the state again and again.
@@ -56,9 +75,15 @@ impl Probe {
         let home = &installation.operator_namespace;
         let leases = Api::<Lease>::namespaced(reader.client.clone(), home);
         let name = controller_lease(&installation.instance);
-        let controller = match in_time(leases.get_if_exists(&name)).await {
+        let lease = in_time(leases.get_if_exists(&name)).await;
+        let is_released = lease.iter().flatten().any(|lease| lease.annotations().contains_key(RELEASED_ANNOTATION));
+        let controller = match lease {
             Ok(Some(lease)) => self.leader(&lease, Timestamp::now()),
             Ok(None) => Health::Down(format!("no controller leads: there is no Lease {home}/{name}")),
+            Err(error) if !matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code < 500) => {
+                let [controller, webhook] = [(); 2].map(|()| Health::Unknown(sentence(error.as_ref())));
+                return (Processes { controller, webhook, has_no_answer: true, ..Processes::default() }, None);
+            }
             Err(error) => Health::Unknown(sentence(error.as_ref())),
         };
 
@@ -79,7 +104,10 @@ impl Probe {
                 Err(error) => webhook = Health::Unknown(format!("{cause}, and {}", sentence(error.as_ref()))),
             }
         }
-        (Processes { controller, webhook, knows_scope: reader.notes.is_empty() }, settings)
+        (
+            Processes { controller, webhook, knows_scope: reader.notes.is_empty(), is_released, has_no_answer: false },
+            settings,
+        )
     }
 
     /// A dead process still holds its Lease, but does not renew it.
@@ -132,7 +160,7 @@ async fn is_called_by_url(client: Client, instance: &str) -> Result<bool> {
 }
 
 async fn in_time<T>(request: impl Future<Output = Result<T, impl Into<anyhow::Error>>>) -> Result<T> {
-    tokio::time::timeout(TIMEOUT, request).await.ok().context("the API server does not answer")?.map_err(Into::into)
+    tokio::time::timeout(TIMEOUT, request).await.ok().context(NO_ANSWER)?.map_err(Into::into)
 }
 
 #[cfg(test)]

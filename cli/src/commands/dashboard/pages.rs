@@ -51,18 +51,16 @@ pub(super) struct Page {
     title: String,
     /// The page above it: path and name.
     up: Option<(String, String)>,
-    /// The namespace that it is about, if only changes of that one matter.
-    namespace: Option<String>,
     /// The text of the search field.
     search: String,
-    /// Whether the browser loads it again when the cluster changes.
-    is_live: bool,
+    /// Whether it shows what the watches have seen, and not only what was read for it.
+    needs_watches: bool,
     content: Markup,
 }
 
 impl Page {
     fn new(title: impl Into<String>, content: Markup) -> Self {
-        Self { title: title.into(), up: None, namespace: None, search: String::new(), is_live: true, content }
+        Self { title: title.into(), up: None, search: String::new(), needs_watches: true, content }
     }
 
     fn below(self, path: String, name: &str) -> Self {
@@ -115,20 +113,13 @@ impl View<'_> {
 
     /// Why the states cannot be trusted, if they cannot.
     fn doubt(&self) -> Option<&'static str> {
-        match self.cluster.processes.controller {
-            Health::Up(_) => None,
-            Health::Down(_) => Some("No controller works, so the states are stale."),
-            Health::Unknown(_) => Some("It is unknown whether a controller works, so the states can be stale."),
-        }
+        self.cluster.processes.trust().1
     }
 
     /// The whole document.
     pub(super) fn render(&self, page: Page) -> Markup {
-        let Page { title, up, namespace, search, is_live, content } = page;
-        let since = self.cluster.version(namespace.as_deref()).to_string();
-        let query = query(&[("since", &since), ("namespace", namespace.as_deref().unwrap_or_default())]);
-        let changes = format!("{}/changes?{query}", self.root);
-        let doubt = self.doubt().filter(|_| is_live);
+        let Page { title, up, search, needs_watches, content } = page;
+        let (state, doubt) = self.cluster.processes.trust();
 
         html! {
             (DOCTYPE)
@@ -155,14 +146,16 @@ impl View<'_> {
                                 aria-label="Search" autocomplete="off" spellcheck="false";
                             kbd { "/" }
                         }
-                        span #live role="status" { span { "Live" } span { "Disconnected" } }
+                        span #live role="status" { span.on { "Live" } span.stale { "Stale" } span.off { "Disconnected" } }
                         button #keys type="button" title="Keys" aria-label="Keys" { "?" }
                     }
-                    main.doubted[doubt.is_some()] data-changes=(changes) data-still[!is_live] {
+                    p #restarted role="alert" {
+                        "The dashboard was restarted, so this page is stale. Open the address that nsclass dashboard has printed."
+                    }
+                    main data-pulse={ (self.root) "/pulse" } data-state=(state) {
                         @if let Some(doubt) = doubt { p #doubt role="status" { (icon("unknown")) (doubt) } }
                         (operator::operator(&self.cluster.processes, up.is_none()))
-                        // The page of a namespace reads what it needs by name. The audit uses no watch either.
-                        @if namespace.is_none() && is_live { (self.trouble()) }
+                        @if needs_watches { (self.trouble()) }
                         @if let Some((path, name)) = up { nav { a rel="up" href=(path) { "← " (name) } } }
                         (content)
                     }

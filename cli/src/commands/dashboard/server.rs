@@ -1,6 +1,6 @@
-//! Serves the pages, and tells the browser when one has changed.
+//! Serves the pages. The browser loads an open page again and again.
 
-use std::{collections::HashMap, convert::Infallible, sync::Arc, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use anyhow::{Result, anyhow};
 use axum::{
@@ -8,26 +8,19 @@ use axum::{
     extract::{Path, RawQuery, State},
     http::{StatusCode, header::CONTENT_TYPE},
     middleware::from_fn_with_state,
-    response::{
-        Html, IntoResponse, Response,
-        sse::{Event, KeepAlive, Sse},
-    },
+    response::{Html, IntoResponse, Response},
     routing::get,
 };
-use futures::{Stream, StreamExt, pin_mut, stream};
+use futures::{StreamExt, pin_mut};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{
-    Api, Resource, ResourceExt,
-    api::{ApiResource, DynamicObject, ListParams},
+    Api, Resource,
+    api::{ApiResource, DynamicObject},
     runtime::watcher::{self, Config},
 };
 use nsclass_runtime::{WATCH_SECONDS, watch_in_pages};
-use nsclass_shared::{
-    api::{NamespaceClass, NamespaceClassBinding},
-    names::{CLASS_LABEL, HOME_LABEL},
-    scope::Selector,
-};
+use nsclass_shared::api::{NamespaceClaim, NamespaceClass, NamespaceClassBinding};
 use serde::Deserialize;
 use tokio::{
     net::TcpListener,
@@ -40,12 +33,11 @@ use tokio::{
 use super::{
     access::{Access, guard},
     cluster::Cluster,
-    operator::Probe,
+    operator::{NO_ANSWER, Probe},
     pages::{self, Filter, Page, Revisions, View},
 };
 use crate::{
-    cluster::matching_namespaces,
-    explanation::{Explanation, of_namespace},
+    explanation::of_namespace,
     posture::{self, Selection},
     preview::reader::{Operator, Reader},
     revisions::revisions,
@@ -53,13 +45,6 @@ use crate::{
 
 /// How long the first page waits for all classes and namespaces. After that, it shows those that are there.
 const FIRST_LIST: Duration = Duration::from_secs(2);
-/// The shortest time between two updates of a page.
-const PAUSE: Duration = Duration::from_secs(1);
-/// How often the page of a namespace is updated without a change of its binding, because its objects and events are not
-/// watched.
-const PERIOD: Duration = Duration::from_secs(10);
-/// The longest silence towards a page. `script.js` takes a much longer one for a lost connection.
-const HEARTBEAT: Duration = Duration::from_secs(3);
 /// How often the state of the operator is read.
 const PROBE_PERIOD: Duration = Duration::from_secs(5);
 
@@ -99,7 +84,7 @@ pub(super) async fn serve(
         .route("/{token}/classes/{name}/revisions", get(history))
         .route("/{token}/audit", get(audit))
         .route("/{token}/homes", get(homes))
-        .route("/{token}/changes", get(changes))
+        .route("/{token}/pulse", get(pulse))
         .route("/{token}/style.css", file("text/css", include_str!("assets/style.css")))
         .route("/{token}/script.js", file("text/javascript", include_str!("assets/script.js")))
         .route("/{token}/icon.svg", file("image/svg+xml", include_str!("assets/icon.svg")))
@@ -160,19 +145,6 @@ impl App {
         }
     }
 
-    /// The namespaces that the selector for the canaries of a class matches. Bindings do not have their labels.
-    async fn canaries(&self, class: &str) -> Result<Vec<String>> {
-        let canary = self.cluster.borrow().rollout_of(class).and_then(|(_, rollout)| rollout.canary.clone());
-        let Some(canary) = canary else { return Ok(Vec::new()) };
-        // The API server does not know patterns.
-        let exact = Selector::compile(&canary).map(|selector| selector.to_string()).unwrap_or_default();
-        let labels = format!("{CLASS_LABEL}={class},{exact}");
-        let api = Api::<Namespace>::all(self.reader.client.clone());
-        let listed = api.list_metadata(&ListParams::default().labels(labels.trim_end_matches(','))).await?;
-        let selector = Selector::with_patterns(&canary)?;
-        Ok(listed.iter().filter(|namespace| selector.matches(namespace.labels())).map(ResourceExt::name_any).collect())
-    }
-
     async fn revisions(&self, class: &str) -> Result<Revisions> {
         let (client, home) = (&self.reader.client, &self.operator.installation.operator_namespace);
         let names: Vec<String> = self.cluster.borrow().including(class).into_iter().map(str::to_owned).collect();
@@ -183,11 +155,24 @@ impl App {
         Ok(Revisions { own: revisions(client, home, class).await?, including })
     }
 
-    /// Explains a namespace, as `nsclass explain` does.
-    async fn explain(self: Arc<Self>, name: String) -> Result<Explanation> {
-        // The futures of the command cannot move between threads.
-        let explain = move || Handle::current().block_on(of_namespace(self.reader.clone(), &self.operator, &name));
-        spawn_blocking(explain).await?
+    /// Reads something from the cluster, and gives up when the API server is known not to answer.
+    async fn read<T: Send + 'static>(
+        self: &Arc<Self>,
+        read: impl AsyncFnOnce(&Self) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let app = Arc::clone(self);
+        // The futures of the commands cannot move between threads.
+        let wait = move || {
+            Handle::current().block_on(async {
+                let mut cluster = app.cluster.subscribe();
+                tokio::select! {
+                    biased;
+                    _ = cluster.wait_for(|cluster| cluster.processes.has_no_answer) => Err(anyhow!(NO_ANSWER)),
+                    result = read(&app) => result,
+                }
+            })
+        };
+        spawn_blocking(wait).await?
     }
 }
 
@@ -204,60 +189,43 @@ async fn namespaces(State(app): State<Arc<App>>, RawQuery(query): RawQuery) -> R
     app.page(|view| Some(pages::namespaces(view, &filter))).await
 }
 
-async fn audit(State(app): State<Arc<App>>) -> Response {
-    let client = app.reader.client.clone();
-    let operator = app.operator.clone();
-    let read = move || Handle::current().block_on(posture::of_cluster(&client, &operator, &Selection::default()));
-    let table = spawn_blocking(read).await.unwrap_or_else(|error| Err(error.into()));
-    app.page(|view| Some(pages::audit(view, &table))).await
+async fn audit(State(app): State<Arc<App>>, RawQuery(query): RawQuery) -> Response {
+    let read = async |app: &App| posture::of_cluster(&app.reader.client, &app.operator, &Selection::default()).await;
+    let table = app.read(read).await;
+    app.page(|view| Some(pages::audit(view, &table, &fields(query)))).await
 }
 
 async fn homes(State(app): State<Arc<App>>) -> Response {
-    let client = app.reader.client.clone();
-    let listing = spawn_blocking(move || Handle::current().block_on(matching_namespaces(&client, HOME_LABEL)));
-    let listed = listing.await.unwrap_or_else(|error| Err(error.into()));
-    app.page(|view| Some(pages::homes(view, &listed))).await
+    let list = async |app: &App| {
+        let api = Api::<NamespaceClaim>::all(app.reader.client.clone());
+        crate::pages::all(async |page| api.list(&page).await).await
+    };
+    let claims = app.read(list).await;
+    app.page(|view| Some(pages::homes(view, &claims))).await
 }
 
 async fn class(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
-    app.first_list().await;
-    let canaries = app.canaries(&name).await;
-    app.page_now(|view| pages::class(view, &name, &canaries))
+    app.page(|view| pages::class(view, &name)).await
 }
 
 async fn history(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
     app.first_list().await;
-    let revisions = app.revisions(&name).await;
+    let class = name.clone();
+    let revisions = app.read(async move |app: &App| app.revisions(&class).await).await;
     app.page_now(|view| pages::history(view, &name, &revisions))
 }
 
 async fn namespace(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
-    let explanation = Arc::clone(&app).explain(name.clone()).await;
+    let asked = name.clone();
+    let explanation =
+        app.read(async move |app: &App| of_namespace(app.reader.clone(), &app.operator, &asked).await).await;
     app.page(|view| pages::namespace(view, &name, &explanation)).await
 }
 
-/// Sends an event when the page that has this address in it is out of date.
+/// How far the pages can be trusted now.
 #[allow(clippy::unused_async, reason = "axum takes only async functions")]
-async fn changes(
-    State(app): State<Arc<App>>,
-    RawQuery(query): RawQuery,
-) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    let fields = fields(query);
-    let namespace = fields.get("namespace").cloned();
-    let since = fields.get("since").and_then(|since| since.parse().ok()).unwrap_or(0);
-    let next = move |(mut cluster, since): (watch::Receiver<Cluster>, u64)| {
-        let namespace = namespace.clone();
-        async move {
-            sleep(PAUSE).await;
-            let longest = if namespace.is_some() { PERIOD } else { Duration::MAX };
-            let is_new = |cluster: &Cluster| cluster.version(namespace.as_deref()) != since;
-            let _ = timeout(longest, cluster.wait_for(is_new)).await;
-            let version = cluster.borrow().version(namespace.as_deref());
-            Some((Ok(Event::default().data("changed")), (cluster, version)))
-        }
-    };
-    let heartbeat = KeepAlive::new().interval(HEARTBEAT).event(Event::default().event("alive").data("alive"));
-    Sse::new(stream::unfold((app.cluster.subscribe(), since), next)).keep_alive(heartbeat)
+async fn pulse(State(app): State<Arc<App>>) -> &'static str {
+    app.cluster.borrow().processes.trust().0
 }
 
 /// The fields of a query string.

@@ -136,10 +136,10 @@ pub(super) fn attention(cluster: &Cluster) -> Vec<Notice<'_>> {
     let blamed: BTreeSet<&str> =
         notices.iter().filter(|notice| notice.blames_class()).map(|notice| notice.class).collect();
     notices.retain(|notice| !(notice.is_rejection && blamed.contains(notice.class)));
-    // What stops a whole class comes first.
+    // What will be deleted comes first, and then what stops a whole class.
     notices.sort_by_key(|notice| {
         let is_about_class = notice.reason.is_none() || notice.blames_class();
-        (notice.state, !is_about_class, Reverse(notice.namespaces.len()))
+        (notice.state != State::Leaving, notice.state, !is_about_class, Reverse(notice.namespaces.len()))
     });
     notices
 }

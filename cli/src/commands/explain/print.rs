@@ -54,12 +54,12 @@ pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     Ok(())
 }
 
-fn heading(title: &str, out: &mut Output) -> Result<()> {
+pub(super) fn heading(title: &str, out: &mut Output) -> Result<()> {
     out.line(format!("\n{}", out.paint(Style::Strong, title)))
 }
 
 /// The namespace, its class, its revision and its state.
-fn summary(explanation: &Explanation, ready_message: Option<&str>, out: &mut Output) -> Result<()> {
+pub(super) fn summary(explanation: &Explanation, ready_message: Option<&str>, out: &mut Output) -> Result<()> {
     let Explanation { name, class, revision, ready, removal, .. } = explanation;
     out.line(out.paint(Style::Strong, &format!("Namespace {name}")))?;
     if let Some(class) = class {
@@ -131,7 +131,7 @@ fn exceptions(explanation: &Explanation, out: &mut Output) -> Result<()> {
     Ok(())
 }
 
-fn claims(explanation: &Explanation, out: &mut Output) -> Result<()> {
+pub(super) fn claims(explanation: &Explanation, out: &mut Output) -> Result<()> {
     if !explanation.claims.lines.is_empty() {
         heading("Claims", out)?;
     }
@@ -142,7 +142,7 @@ fn claims(explanation: &Explanation, out: &mut Output) -> Result<()> {
     Ok(())
 }
 
-fn events(explanation: &Explanation, out: &mut Output) -> Result<()> {
+pub(super) fn events(explanation: &Explanation, out: &mut Output) -> Result<()> {
     let events = explanation.other_events();
     if !events.is_empty() {
         heading("Last events", out)?;
@@ -172,7 +172,7 @@ fn guardrails(verdicts: &Verdicts, out: &mut Output) -> Result<()> {
     Ok(())
 }
 
-fn table<T: Row>(table: &Table<T>, out: &mut Output) -> Result<()> {
+pub(super) fn table<T: Row>(table: &Table<T>, out: &mut Output) -> Result<()> {
     heading(T::TITLE, out)?;
     for entry in &table.entries {
         let (name, value) = entry.row.cells();

@@ -163,16 +163,17 @@ mod tests {
     #[test]
     fn c74_an_undo_does_not_change_what_came_before_a_revision() {
         for (versions, number, expected) in [
-            (&[1, 2, 3, 2][..], 3, Some((2, "std-00000002"))),
-            (&[1, 2, 3, 2], 4, Some((3, "std-00000003"))),
-            (&[1, 2, 1], 2, Some((1, "std-00000001"))),
+            (&[1, 2, 3, 2][..], 3, Some("std-00000002")),
+            (&[1, 2, 3, 2], 4, Some("std-00000003")),
+            (&[1, 2, 1], 2, Some("std-00000001")),
             (&[1, 2], 1, None),
-            // Nothing records that the first version also had the number 3.
-            (&[1, 2, 1, 3, 1], 4, Some((2, "std-00000002"))),
+            // Only the first version can have had the number 3.
+            (&[1, 2, 1, 3, 1], 4, Some("std-00000001")),
+            (&[1, 2, 3, 1, 4, 1, 2], 5, None),
         ] {
             let all = history(versions);
-            let before = crate::revisions::last_known_before(RevisionName::Number(number).find(&all).unwrap(), &all);
-            let before = before.map(|(number, before)| (number, before.metadata.name.as_deref().unwrap()));
+            let before = crate::revisions::previous(RevisionName::Number(number).find(&all).unwrap(), &all);
+            let before = before.and_then(|before| before.metadata.name.as_deref());
             assert_eq!(before, expected, "{number} of {versions:?}");
         }
     }

@@ -59,6 +59,12 @@ impl SecretValues {
         Self(texts)
     }
 
+    /// A short text without quotes, such as `Group admins`, without the words that are such a value.
+    pub fn hide_words(&self, text: &str) -> String {
+        let words = text.split(' ').map(|word| if self.0.contains(word) { HIDDEN } else { word });
+        words.collect::<Vec<_>>().join(" ")
+    }
+
     /// The message without these values. Only quotes are replaced, so that the names of objects stay readable.
     pub fn hide(&self, message: &str) -> String {
         let texts = &self.0;

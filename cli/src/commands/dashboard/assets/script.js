@@ -3,59 +3,34 @@
 
 const find = (selector, from = document) => from.querySelector(selector);
 const field = find("header input");
-let source = null;
-let wanted = null;
 let isLoading = false;
+let wanted = null;
+let nextLoad = 0;
 let hasMissedPage = false;
-let silence = null;
 
-// The dashboard sends a sign of life every three seconds. These are in milliseconds.
+// These are in milliseconds.
+const PULSE = 2000;
 const MAX_SILENCE = 10000;
-const MAX_LOADING = 30000;
+const MAX_LOADING = 60000;
+// A page that takes long to load is loaded less often, so that it costs the cluster little.
+const PAUSE_PER_LOADING = 10;
 
-function setConnected(isConnected) {
-  const isStill = "still" in find("main").dataset;
-  document.documentElement.dataset.live = !isConnected || hasMissedPage ? "off" : isStill ? "still" : "on";
-  if (isConnected) awaitSign();
-}
-
-// A connection that hangs gives no error.
-function awaitSign() {
-  clearTimeout(silence);
-  silence = setTimeout(() => setConnected(false), MAX_SILENCE);
-}
-
-function onSign(hasChanged) {
-  setConnected(true);
-  // A still page is read only on request.
-  if (hasMissedPage || (hasChanged && !("still" in find("main").dataset))) show(location.href);
-}
-
-// Makes an element like another one, and keeps the parts that are equal, with their focus and selection.
+// Makes a node equal to another one. The parts that are equal already stay, with their selection and scroll position.
 function update(old, next) {
   if (old.isEqualNode(next)) return;
-  if (old.nodeType !== Node.ELEMENT_NODE) {
-    old.nodeValue = next.nodeValue;
-    return;
-  }
-  // Whether details are open is up to the user.
-  const isOurs = ({ name }) => name !== "open";
-  for (const { name } of [...old.attributes].filter(isOurs)) if (!next.hasAttribute(name)) old.removeAttribute(name);
-  for (const { name, value } of [...next.attributes].filter(isOurs)) old.setAttribute(name, value);
-  const named = new Map([...old.children].filter((child) => child.id).map((child) => [child.id, child]));
-  let place = old.firstChild;
-  for (const child of [...next.childNodes]) {
-    const isAlike = place && !place.id && !child.id && place.nodeName === child.nodeName;
-    const same = isAlike ? place : named.get(child.id);
-    if (same && same === place) place = place.nextSibling;
-    else old.insertBefore(same ?? child, place);
-    if (same) update(same, child);
-  }
-  while (place) {
-    const gone = place;
-    place = place.nextSibling;
-    gone.remove();
-  }
+  const [olds, nexts] = [[...old.childNodes], [...next.childNodes]];
+  if (olds.length !== nexts.length || !old.cloneNode().isEqualNode(next.cloneNode())) old.replaceWith(next);
+  else olds.forEach((child, index) => update(child, nexts[index]));
+}
+
+// Shows the content of a page. What is open, and what has the focus, is up to the user.
+function replaceContent(next) {
+  for (const details of next.querySelectorAll("details")) details.open = document.getElementById(details.id)?.open ?? details.open;
+  const name = (element) => element.getAttribute("href") ?? element.dataset.copy ?? element.parentElement?.id;
+  const focused = document.activeElement;
+  const focusedName = name(focused);
+  update(find("main"), next);
+  if (!focused.isConnected) [...find("main").querySelectorAll(focused.localName)].find((it) => name(it) === focusedName)?.focus();
 }
 
 // Shows a page without leaving the present one. Of several that are wanted at the same time, only the last one is loaded.
@@ -64,47 +39,44 @@ async function show(address) {
   if (isLoading) return;
   isLoading = true;
   while (wanted) {
-    const next = wanted;
+    const start = performance.now();
+    const request = fetch(wanted, { signal: AbortSignal.timeout(MAX_LOADING) });
     wanted = null;
-    const request = fetch(next, { signal: AbortSignal.timeout(MAX_LOADING) });
     const text = await request.then((response) => response.text()).catch(() => "");
     const page = new DOMParser().parseFromString(text, "text/html");
     hasMissedPage = !find("main", page);
-    if (hasMissedPage) {
-      setConnected(false);
-      continue;
-    }
-    const focused = document.activeElement;
+    if (hasMissedPage) continue;
     document.title = page.title;
-    update(find("main"), find("main", page));
-    // An element that has moved loses the focus.
-    if (focused !== document.activeElement && focused.isConnected) focused.focus();
-    setConnected(true);
-    listen();
+    replaceContent(find("main", page));
+    nextLoad = performance.now() + (performance.now() - start) * PAUSE_PER_LOADING;
   }
   isLoading = false;
 }
 
-// Waits for changes of the page that is shown, unless nobody sees it.
-function listen() {
-  const address = find("main").dataset.changes;
-  const about = new URLSearchParams(address.split("?")[1]).get("namespace");
-  if (source?.about === about && source.readyState !== EventSource.CLOSED && !document.hidden) return;
-  source?.close();
-  source = null;
-  clearTimeout(silence);
-  if (document.hidden) return;
-  awaitSign();
-  source = Object.assign(new EventSource(address), { about });
-  source.onopen = () => onSign(false);
-  source.onerror = () => setConnected(false);
-  source.onmessage = () => onSign(true);
-  source.addEventListener("alive", () => onSign(false));
+// Asks the dashboard how far the pages can be trusted. That takes no request to the cluster, so it never waits for one.
+async function readPulse() {
+  try {
+    const response = await fetch(find("main").dataset.pulse, { signal: AbortSignal.timeout(MAX_SILENCE) });
+    return response.ok ? await response.text() : "restarted";
+  } catch {
+    return "off";
+  }
+}
+
+async function follow() {
+  if (!document.hidden) {
+    const state = await readPulse();
+    const isConnected = !["off", "restarted"].includes(state);
+    document.documentElement.dataset.live = isConnected && hasMissedPage ? "off" : state;
+    const isDue = performance.now() >= nextLoad || state !== find("main").dataset.state;
+    if (isConnected && isDue && !isLoading) show(location.href);
+  }
+  setTimeout(follow, PULSE);
 }
 
 function search() {
   const address = `${field.form.action}?${new URLSearchParams(new FormData(field.form))}`;
-  if (location.href.startsWith(field.form.action)) history.replaceState(null, "", address);
+  if (location.pathname === new URL(field.form.action).pathname) history.replaceState(null, "", address);
   else history.pushState(null, "", address);
   return show(address);
 }
@@ -118,14 +90,14 @@ function move(step) {
 
 function onKey(event) {
   if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing || find("#help").open) return;
-  const isTyping = event.target === field;
+  const isTyping = event.target.matches("input");
   const isInList = isTyping || event.target.matches("[data-row]");
   const keys = {
     "/": () => field.select(),
     "?": () => find("#help").showModal(),
     j: () => move(1),
     k: () => move(-1),
-    Escape: () => (isTyping ? field.blur() : find("[rel=up]")?.click()),
+    Escape: () => (isTyping ? event.target.blur() : find("[rel=up]")?.click()),
   };
   const arrows = { ArrowDown: () => move(1), ArrowUp: () => move(-1), Escape: keys.Escape };
   const act = (isInList && arrows[event.key]) || (!isTyping && keys[event.key]);
@@ -144,7 +116,6 @@ async function onClick(event) {
 
 addEventListener("keydown", onKey);
 addEventListener("click", onClick);
-addEventListener("visibilitychange", listen);
 addEventListener("popstate", () => {
   field.value = new URLSearchParams(location.search).get("q") ?? "";
   show(location.href);
@@ -156,4 +127,5 @@ field.form.addEventListener("submit", async (event) => {
   move(1);
 });
 find("#keys").addEventListener("click", () => find("#help").showModal());
-listen();
+nextLoad = performance.now() + performance.getEntriesByType("navigation")[0].responseEnd * PAUSE_PER_LOADING;
+follow();

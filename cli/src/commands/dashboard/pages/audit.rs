@@ -1,6 +1,6 @@
 //! The table of `nsclass audit`, with the gaps first (class.md C147).
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::HashMap};
 
 use anyhow::Result;
 use maud::{Markup, html};
@@ -11,15 +11,24 @@ use super::{
 };
 use crate::posture::{Check, Grade, Row, Table, Verdicts};
 
-pub(in super::super) fn audit(view: &View<'_>, table: &Result<Table>) -> Page {
+pub(in super::super) fn audit(view: &View<'_>, table: &Result<Table>, fields: &HashMap<String, String>) -> Page {
+    let search = fields.get("filter").map(|text| text.trim().to_lowercase()).unwrap_or_default();
+    let only_gaps = fields.contains_key("gaps");
+    let is_wanted = |row: &Row| {
+        let has_gap = Check::ALL.into_iter().any(|check| row.grade(check) == Some(Grade::Gap));
+        let mut names = [&row.class, &row.team].into_iter().flatten().chain([&row.name]);
+        (has_gap || !only_gaps) && names.any(|name| name.contains(&search))
+    };
     let content = html! {
         h1 { "Guardrails" }
-        p.soft {
-            "From the live objects, whoever has made them. Read at " (view.now.strftime("%F %T UTC")) ". "
-            a.link href={ (view.home()) "audit" } { "Read again" }
+        p.soft { "From the live objects, whoever has made them." }
+        form action={ (view.home()) "audit" } {
+            input type="search" name="filter" value=(search) placeholder="Namespace, class or team" aria-label="Filter";
+            label { input type="checkbox" name="gaps" checked[only_gaps]; " Only with gaps" }
+            button { "Filter" }
         }
         @match table {
-            Ok(table) => (rows(view, table)),
+            Ok(table) => (rows(view, table, is_wanted)),
             Err(error) => (callout("failing", &html! {
                 strong { "The namespaces cannot be read." }
                 p { (nsclass_runtime::sentence(error.as_ref())) }
@@ -28,12 +37,12 @@ pub(in super::super) fn audit(view: &View<'_>, table: &Result<Table>) -> Page {
         h2 { "In a terminal" }
         (command("nsclass audit"))
     };
-    Page { is_live: false, ..Page::new("Guardrails", content).below(view.home(), "Overview") }
+    Page { needs_watches: false, ..Page::new("Guardrails", content).below(view.home(), "Overview") }
 }
 
-fn rows(view: &View<'_>, table: &Table) -> Markup {
+fn rows(view: &View<'_>, table: &Table, is_wanted: impl Fn(&Row) -> bool) -> Markup {
     let count = |row: &Row, grade| Check::ALL.into_iter().filter(|check| row.grade(*check) == Some(grade)).count();
-    let mut rows = Vec::from_iter(&table.rows);
+    let mut rows: Vec<&Row> = table.rows.iter().filter(|row| is_wanted(row)).collect();
     rows.sort_by_cached_key(|row| {
         Reverse((count(row, Grade::Gap), count(row, Grade::Uncertain), row.judged != Some(false)))
     });

@@ -1,6 +1,5 @@
 //! A class: its rollout, its namespaces by reason, and its items.
 
-use anyhow::Result;
 use maud::{Markup, html};
 use serde_json::json;
 
@@ -16,10 +15,11 @@ use super::{
 use nsclass_shared::{
     api::{ExceptionCounts, conditions, get_condition},
     reason::Remark,
+    text::first_few,
 };
 
-pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec<String>>) -> Option<Page> {
-    let class = view.cluster.classes.by_name.get(name)?;
+pub(in super::super) fn class(view: &View<'_>, name: &str) -> Option<Page> {
+    let Some(class) = view.cluster.classes.by_name.get(name) else { return missing_class(view, name) };
     let total = view.cluster.of_class(name).count();
     let through_includes = view.cluster.count_through_includes(name);
     let counts = Counts::of_class(view.cluster.of_class(name));
@@ -29,13 +29,10 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
             (callout(notice.state.word(), &html! {
                 strong { (sentence(notice.advice.meaning)) }
                 p { (capital(notice.message)) }
-                @if notice.message.contains(" run nsclass ") {
-                    @for text in &notice.advice.commands { (command(text)) }
-                } @else {
-                    (remedy(&notice.advice))
-                }
+                (remedy(&notice.advice))
             }))
         }
+        (halts_of_others(view, name))
         (rollout(view, name, class))
         @if through_includes > 0 {
             p { "This class reaches " (count(through_includes, "namespace")) " through the classes that include it." }
@@ -50,11 +47,36 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
         }
         @for group in groups(view.cluster.of_class(name)) { (self::group(view, &group)) }
         (slips(view, view.cluster.of_class(name)))
-        (self::canaries(view, name, canaries))
+        (canaries(view, name))
         (exceptions(view, name))
         (items(view, class))
     };
     Some(Page::new(name, content).below(view.home(), "Overview"))
+}
+
+/// A class that does not exist has a page while namespaces name it, or have its objects.
+fn missing_class(view: &View<'_>, name: &str) -> Option<Page> {
+    view.cluster.of_class(name).next()?;
+    let content = html! {
+        h1 { (name) }
+        p.soft { "This class does not exist, or no longer." }
+        @for group in groups(view.cluster.of_class(name)) { (self::group(view, &group)) }
+    };
+    Some(Page::new(name, content).below(view.home(), "Overview"))
+}
+
+/// The halted rollouts of the classes that include this one.
+fn halts_of_others(view: &View<'_>, name: &str) -> Markup {
+    let including = view.cluster.including(name).into_iter();
+    let halts = including.filter_map(|other| Some((other, view.cluster.classes.by_name.get(other)?.status.halt()?)));
+    html! {
+        @for (other, why) in halts {
+            (callout("failing", &html! {
+                strong { "The rollout of " a.link data-row href=(view.class(other)) { (other) } ", which includes this class, has halted." }
+                p { (capital(why)) }
+            }))
+        }
+    }
 }
 
 /// The name of the class, and the way to its other page.
@@ -78,7 +100,7 @@ fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
         .cluster
         .of_class(name)
         .filter(|namespace| namespace.state != State::OutOfScope)
-        .partition(|namespace| view.cluster.is_behind(namespace));
+        .partition(|namespace| view.cluster.lacks_edit(namespace));
     html! {
         @if let Some(rolled_out) = rolled_out {
             section.rollout {
@@ -138,11 +160,9 @@ fn steps(view: &View<'_>, name: &str, class: &Class) -> Markup {
 }
 
 /// The namespaces that get an edit first.
-fn canaries(view: &View<'_>, class: &str, names: &Result<Vec<String>>) -> Markup {
-    let found = names.iter().flatten().filter_map(|name| view.cluster.namespace(name));
-    let namespaces: Vec<&Namespace> = found.filter(|namespace| namespace.class == class).collect();
+fn canaries(view: &View<'_>, class: &str) -> Markup {
+    let namespaces = view.cluster.canaries(class);
     html! {
-        @if names.is_err() { p.soft { "With the permission to list namespaces, you also see the canaries." } }
         @if !namespaces.is_empty() {
             section.group #canaries {
                 h3 { "Canaries" span.reason { "get an edit first · " (count(namespaces.len(), "namespace")) } }
@@ -183,7 +203,11 @@ fn exceptions(view: &View<'_>, class: &str) -> Markup {
                     "Exceptions"
                     span.reason { (active) " active · " (unused) " without effect · " (count(namespaces.len(), "namespace")) }
                 }
-                ul.rows { @for namespace in namespaces.iter().take(MAX_ROWS) { (row_with(view, namespace, "")) } }
+                ul.rows {
+                    @for namespace in namespaces.iter().take(MAX_ROWS) {
+                        (row_with(view, namespace, &first_few(namespace.exceptions.iter().map(|it| it.object.clone() + &it.end()), ", ")))
+                    }
+                }
                 @if namespaces.len() > MAX_ROWS {
                     (command("kubectl get nscb -o custom-columns='NAME:metadata.name,EXCEPTIONS:status.exceptions[*].object'"))
                 }

@@ -13,10 +13,10 @@ use similar::TextDiff;
 use super::{
     Page, View,
     class::heading,
-    parts::{callout, command, count, time},
+    parts::{self, callout, command, count, time},
 };
 use crate::{
-    revisions::{first_number, hash, last_known_before, latest_since, manifest, specs},
+    revisions::{first_number, hash, latest_since, manifest, previous, specs},
     secrets,
 };
 
@@ -84,14 +84,10 @@ impl<'a> History<'a> {
                     span.total { (count(self.count_namespaces(revision), "namespace")) }
                 }
                 @if first_number(revision) != number { p.soft { "It is back. It first had the number " (first_number(revision)) "." } }
-                @match last_known_before(revision, self.own) {
-                    Some((compared, before)) => {
-                        @if compared + 1 != number {
-                            p.soft { "The revision before this one is not known. It is compared with revision " (title(before)) "." }
-                        }
-                        (self.difference(before, revision))
-                    },
-                    None => p.soft { "This is the first recorded revision." },
+                @match previous(revision, self.own) {
+                    Some(before) => { (self.hidden_changes(before, revision)) (self.difference(before, revision)) },
+                    None if self.own.iter().all(|other| first_number(other) >= number) => p.soft { "This is the first recorded revision." },
+                    None => p.soft { "The revision before this one is not known." },
                 }
                 @if !is_last { (command(&undo)) }
             }
@@ -109,6 +105,17 @@ impl<'a> History<'a> {
         applied.filter(|name| with_parts.contains(name)).count()
     }
 
+    fn hidden_changes(&self, before: &NamespaceClassRevision, after: &NamespaceClassRevision) -> Markup {
+        let (before, shown) = (&self.specs[&before.name_any()], &self.shown[&after.name_any()]);
+        html! {
+            @for (class, spec) in &self.specs[&after.name_any()] {
+                @for change in before.get(class).iter().flat_map(|old| secrets::hidden_changes(old, spec, &shown[class])) {
+                    p { (parts::sentence(&if class == self.class { change } else { format!("in class {class}, {change}") })) }
+                }
+            }
+        }
+    }
+
     /// The lines that differ, with those around them.
     fn difference(&self, before: &NamespaceClassRevision, after: &NamespaceClassRevision) -> Markup {
         let [before, after] = [before, after].map(|revision| {
@@ -117,7 +124,7 @@ impl<'a> History<'a> {
         });
         let diff = TextDiff::from_lines(&before, &after).unified_diff().context_radius(3).to_string();
         if diff.is_empty() {
-            return html! { p.soft { "Only the data of Secrets differs." } };
+            return html! {};
         }
         html! {
             pre.diff {

@@ -8,12 +8,12 @@ use maud::{Markup, html};
 use nsclass_reconcile::object::Failure;
 use nsclass_shared::class::parse::{
     inputs::{InputSource, InputValue},
-    secret_values::HIDDEN,
+    secret_values::{HIDDEN, SecretValues},
 };
 
 use super::{
     super::{
-        advice::{self, Advice},
+        advice,
         cluster::{Namespace, State},
     },
     Page, View,
@@ -54,11 +54,9 @@ pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Res
         (command(&format!("nsclass explain {}", crate::escape::shell(name))))
     };
 
-    let class = watched
-        .map(|namespace| namespace.class.as_str())
-        .filter(|class| view.cluster.classes.by_name.contains_key(*class));
+    let class = watched.map(|namespace| namespace.class.as_str()).filter(|class| !class.is_empty());
     let (path, above) = class.map_or((view.home(), "Overview"), |class| (view.class(class), class));
-    Some(Page { namespace: Some(name.to_owned()), ..Page::new(name, content).below(path, above) })
+    Some(Page { needs_watches: false, ..Page::new(name, content).below(path, above) })
 }
 
 fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespace>) -> Markup {
@@ -68,7 +66,7 @@ fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespac
     html! {
         p.soft {
             @if let Some(choice) = choice { "Class: " (choice) }
-            @if let Some(team) = &explanation.team { " · Team " a href=(view.list(&[("team", team)])) { (team) } }
+            @if let Some(team) = &explanation.team { " · Team " a.link href=(view.list(&[("team", team)])) { (team) } }
             @if let Some((revision, is_earlier)) = revision {
                 " · Revision " (revision) @if *is_earlier { ", until the rollout of the class reaches this namespace" }
             }
@@ -76,10 +74,10 @@ fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespac
         (problems(view, explanation, watched))
         (inputs(explanation))
         @if explanation.has_class() || !explanation.access.entries.is_empty() {
-            (table(&explanation.access))
+            (table(&explanation.access, &explanation.secrets))
             p.soft { "ClusterRoleBindings that no class manages are left out." }
         }
-        @if explanation.has_class() { (table(&explanation.quotas)) }
+        @if explanation.has_class() { (table(&explanation.quotas, &explanation.secrets)) }
         @if !explanation.overrides.is_empty() {
             h2 { "Overrides" }
             @for entry in &explanation.overrides { p { strong { (entry.subject()) } " " span.soft { (entry.effect()) } } }
@@ -93,7 +91,7 @@ fn details(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespac
         @if !explanation.skipped.is_empty() {
             h2 { "Items that are left out" }
             ul.rows.facts {
-                @for item in &explanation.skipped { li.row { strong { (item.name) } span.soft { (item.why) } span.kind { (item.kind.kind) } } }
+                @for item in &explanation.skipped { li.row { strong { (item.name) } span.soft { (explanation.secrets.hide(&item.why)) } span.kind { (item.kind.kind) } } }
             }
         }
         @if let Some(verdicts) = &explanation.guardrails { (super::audit::of_namespace(verdicts)) }
@@ -127,12 +125,10 @@ fn problems(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespa
             (callout(state.word(), &html! {
                 strong { (without_remedy(&ready.message, &ready.reason)) }
                 @if let Some(advice) = advice::of_namespaces(view.cluster, &ready.reason, &ready.message, class, &[name]) {
-                    // This page says all that the command says.
-                    @let repairs = advice.commands.into_iter().filter(|command| !command.starts_with("nsclass explain"));
-                    (remedy(&Advice { commands: repairs.collect(), ..advice }))
+                    (remedy(&advice))
                 }
                 @for input in explanation.inputs.iter().filter(|input| input.bad.is_some() && input.source != InputSource::Unknown) {
-                    (command(&advice::of_input(name, explanation.team.as_deref(), input)))
+                    (command(&advice::of_input(view.cluster, name, input)))
                 }
             }))
         }
@@ -141,7 +137,7 @@ fn problems(view: &View<'_>, explanation: &Explanation, watched: Option<&Namespa
             @let commands = view.cluster.classes.by_name.get(class).map(|it| advice::of_halt(class, &it.status));
             (callout("failing", &html! { strong { (halt) } @for text in commands.iter().flatten() { (command(text)) } }))
         }
-        @for note in notes { (callout("waiting", &html! { p { (sentence(note)) } })) }
+        @for note in notes { (callout("waiting", &html! { p { (sentence(&explanation.secrets.hide(note))) } })) }
     }
 }
 
@@ -170,13 +166,13 @@ fn inputs(explanation: &Explanation) -> Markup {
     }
 }
 
-fn table<T: Row>(table: &Table<T>) -> Markup {
+fn table<T: Row>(table: &Table<T>, secrets: &SecretValues) -> Markup {
     html! {
         h2 { (T::TITLE) }
         ul.rows.facts {
             @for entry in &table.entries {
                 @let (name, value) = entry.row.cells();
-                li.row { strong { (name) } span { (value) } span.kind { (entry.source()) } }
+                li.row { strong { (secrets.hide_words(name)) } span { (secrets.hide_words(&value)) } span.kind { (entry.source()) } }
             }
         }
         @if let Some(remark) = table.remark() { p.soft { (sentence(&remark)) } }
@@ -214,7 +210,7 @@ fn leaf(object: &Explained, home: &str) -> Markup {
         Verdict::Unknown => "unknown",
     };
     html! {
-        li #{ "object-" (identity) } {
+        li {
             div.node.object {
                 (icon(state))
                 span.kind { (identity.kind) }

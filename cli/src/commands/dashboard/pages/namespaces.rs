@@ -56,7 +56,7 @@ impl Filter {
     }
 
     fn matches(&self, cluster: &Cluster, namespace: &Namespace) -> bool {
-        let edit = if cluster.is_behind(namespace) { Edit::Pending } else { Edit::Arrived };
+        let edit = if cluster.lacks_edit(namespace) { Edit::Pending } else { Edit::Arrived };
         let is = |wanted: &str, value: &str| wanted.is_empty() || wanted == value;
         let state = if self.class.is_empty() { namespace.state } else { namespace.state_in_class() };
         let team = cluster.team_of(&namespace.summary.namespace).unwrap_or_default();
@@ -97,7 +97,7 @@ pub(in super::super) fn namespaces(view: &View<'_>, filter: &Filter) -> Page {
         }
         ul.rows {
             @for class in classes {
-                li #{ "class-" (class) } {
+                li {
                     a.row data-row href=(view.class(class)) { span.tag { "Class" } strong { (class) } }
                 }
             }
@@ -117,7 +117,7 @@ pub(in super::super) fn namespaces(view: &View<'_>, filter: &Filter) -> Page {
 
 fn row_without_class(view: &View<'_>, name: &str) -> Markup {
     html! {
-        li #{ "namespace-" (name) } {
+        li {
             a.row data-row href=(view.namespace(name)) {
                 (icon(State::OutOfScope.word())) strong title=(name) { (name) } span.soft {} span.kind { "no class" }
             }

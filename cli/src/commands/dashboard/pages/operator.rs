@@ -33,9 +33,10 @@ pub(super) fn operator(processes: &Processes, is_overview: bool) -> Markup {
                         }
                     }
                 }
-                @if matches!(&processes.controller, Health::Down(why) if why.ends_with(UNDO_RELEASE)) {
+                @if processes.is_released {
                     (command(UNDO_RELEASE))
                 } @else if is_down {
+                    p.soft { "To find the cause:" }
                     (command("nsclass check"))
                 }
             }

@@ -58,9 +58,9 @@ pub(in super::super) fn overview(view: &View<'_>) -> Page {
         } @else if cluster.is_complete() {
             (first_steps())
         }
-        @if cluster.bindings.by_name.keys().any(|name| home_of(name).is_some()) {
+        @if cluster.homes().next().is_some() || cluster.bindings.by_name.keys().any(|name| home_of(name).is_some()) {
             h2 { "Claims" }
-            p { a data-row href={ (view.home()) "homes" } { "Homes and their budgets" } }
+            p { a.link data-row href={ (view.home()) "homes" } { "Homes and their budgets" } }
         }
         @if all.total() == 0 && cluster.is_complete() && !cluster.classes.by_name.is_empty() {
             h2 { "Give a namespace a class" }
@@ -143,14 +143,11 @@ fn row(view: &View<'_>, notice: &Notice<'_>) -> Markup {
     let path = match reason {
         // A single namespace needs no list.
         Some(_) if namespaces.len() == 1 => view.namespace(namespaces[0]),
-        Some(reason) if !view.cluster.classes.by_name.contains_key(*class) => {
-            view.list(&[("class", class), ("reason", reason)])
-        }
         _ => format!("{}#{}", view.class(class), reason.unwrap_or_default()),
     };
 
     html! {
-        li #{ "notice-" (class) "-" (reason.unwrap_or(advice.meaning)) } {
+        li {
             a.row.notice data-row href=(path) {
                 (icon(state.word()))
                 strong { (sentence(advice.meaning)) }
@@ -176,7 +173,7 @@ fn class_row(view: &View<'_>, name: &str, class: &Class) -> Markup {
     let behind = view.cluster.of_class(name).filter(|namespace| view.cluster.is_behind(namespace)).count();
 
     html! {
-        li #{ "class-" (name) } {
+        li {
             a.row.class-row data-row href=(view.class(name)) {
                 strong title=(name) { (name) }
                 span.soft { (about(view, name, class)) }

@@ -92,10 +92,11 @@ pub(super) fn command(text: &str) -> Markup {
     }
 }
 
-/// The command with these flags. They stand before a document that it reads.
+/// The command with these flags in each part of its pipe. They stand before a document that it reads.
 fn with_flags(command: &str, flags: &[String]) -> String {
-    let (start, document) = command.split_at(command.find(" <<").unwrap_or(command.len()));
-    flags.iter().fold(start.to_owned(), |all, flag| all + " " + &crate::escape::shell(flag)) + document
+    let (pipe, document) = command.split_at(command.find(" <<").unwrap_or(command.len()));
+    let flags = flags.iter().map(|flag| format!(" {}", crate::escape::shell(flag))).collect::<Vec<_>>().concat();
+    pipe.replace(" | kubectl ", &format!("{flags} | kubectl ")) + &flags + document
 }
 
 /// A row for a namespace, with what is wrong there.
@@ -119,7 +120,7 @@ pub(super) fn row_with(view: &View<'_>, namespace: &Namespace, text: &str) -> Ma
 fn linked_row(view: &View<'_>, namespace: &Namespace, details: &Markup) -> Markup {
     let name = &namespace.summary.namespace;
     html! {
-        li #{ "namespace-" (name) } {
+        li {
             a.row data-row href=(view.namespace(name)) {
                 (icon(view.word(namespace.state)))
                 strong title=(name) { (name) }
@@ -170,7 +171,8 @@ pub(super) fn time(view: &View<'_>, time: Timestamp) -> Markup {
 /// A duration in its largest unit, rounded.
 fn span(distance: SignedDuration) -> String {
     match distance.unsigned_abs().as_secs() {
-        seconds @ ..60 => format!("{seconds} s"),
+        // A page is updated only every few seconds.
+        seconds @ ..50 => format!("{} s", seconds / 10 * 10 + 10),
         seconds @ ..3_570 => format!("{} min", (seconds + 30) / 60),
         seconds @ ..84_600 => format!("{} h", (seconds + 1_800) / 3_600),
         seconds => count(usize::try_from((seconds + 43_200) / 86_400).unwrap_or(usize::MAX), "day"),
@@ -185,14 +187,18 @@ mod tests {
     fn c101_the_flags_of_a_command_stand_before_its_document() {
         let flags = ["--context=a b".to_owned()];
         assert_eq!(with_flags("nsclass check", &flags), "nsclass check '--context=a b'");
+        assert_eq!(
+            with_flags("nsclass a | kubectl b", &flags),
+            "nsclass a '--context=a b' | kubectl b '--context=a b'"
+        );
         assert_eq!(with_flags("kubectl apply <<'END'\nEND", &flags), "kubectl apply '--context=a b' <<'END'\nEND");
     }
 
     #[test]
     fn numbers_and_durations_are_readable() {
         assert_eq!([number(0), number(999), number(1_000), number(12_345_678)], ["0", "999", "1,000", "12,345,678"]);
-        let spans = [5, -59, 60, 7_199, -90_000, 200_000].map(|seconds| span(SignedDuration::from_secs(seconds)));
-        assert_eq!(spans, ["5 s", "59 s", "1 min", "2 h", "1 day", "2 days"]);
+        let spans = [5, -49, 50, 7_199, -90_000, 200_000].map(|seconds| span(SignedDuration::from_secs(seconds)));
+        assert_eq!(spans, ["10 s", "50 s", "1 min", "2 h", "1 day", "2 days"]);
         assert_eq!(sentence("nothing to do"), "Nothing to do.");
     }
 }

@@ -41,13 +41,17 @@ pub(super) fn rule(reading: Reading<'_>) -> Option<ApiError> {
 /// unknown field.
 fn unreadable(message: &str) -> Option<String> {
     if let Some(rest) = message.strip_prefix("failed to create typed patch object (") {
-        let faults = rest.split_once("): ")?.1;
+        let (object, faults) = rest.split_once("): ")?;
         // The kind is about to be served, and its schema is not loaded yet.
         if faults.starts_with("no corresponding type for ") {
             return None;
         }
         let faults = faults.strip_prefix("errors:").unwrap_or(faults);
-        let mut faults: Vec<String> = faults.lines().map(fault).filter(|fault| !fault.is_empty()).collect();
+        let mut faults: Vec<String> = faults
+            .lines()
+            .map(|line| fault(line, object.ends_with("/v1, Kind=Secret")))
+            .filter(|fault| !fault.is_empty())
+            .collect();
         faults.sort();
         return Some(first_few(&faults, "; "));
     }
@@ -56,14 +60,23 @@ fn unreadable(message: &str) -> Option<String> {
     Some(rest.strip_prefix("unable to convert unstructured object to ")?.split_once(": ")?.1.to_owned())
 }
 
-/// One line of schema errors, without the Go type that the server puts around scalars.
-fn fault(line: &str) -> String {
+/// One line of schema errors, without the Go type that the server puts around scalars, and without the data of a Secret.
+fn fault(line: &str, is_secret: bool) -> String {
+    let line = line.split_once(", got ").filter(|_| is_secret).map_or(line, |(expected, _)| expected);
     line.trim().replace("&value.valueUnstructured{Value:", "").trim_end_matches('}').to_owned()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn c38_a_schema_error_quotes_no_data_of_a_secret() {
+        let message = "failed to create typed patch object (blue/login; /v1, Kind=Secret): \
+                       .stringData.pin: expected string, got &value.valueUnstructured{Value:4711}";
+
+        assert_eq!(unreadable(message).as_deref(), Some(".stringData.pin: expected string"));
+    }
 
     #[test]
     fn c37_the_order_of_schema_errors_does_not_matter() {

@@ -1,9 +1,10 @@
 //! All webhook pods are stopped, and started again.
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::{Api, api::PostParams};
 use nsclass_shared::names::CLASS_LABEL;
+use nsclass_testkit::{Program, http_get, says};
 use serde_json::json;
 
 use crate::{
@@ -17,8 +18,13 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
         "All webhook pods are stopped and started again",
         "Meanwhile, classes cannot be written (failurePolicy: Fail); everything else works.",
     );
+    let dashboard = Program::named("nsclass").arg("dashboard").env("KUBECONFIG", &stage.kubeconfig).start().await?;
+    stage
+        .check("the dashboard shows the webhook as ready", async || shows(&dashboard, "has ready endpoints").await)
+        .await?;
     stage.scale(WEBHOOK, 0).await?;
     stage.check("no webhook pod is left", async || stage.ensure_pods(WEBHOOK, 0).await.map(drop)).await?;
+    stage.check("the dashboard shows it as down", async || shows(&dashboard, "has no ready endpoint").await).await?;
     let dry = PostParams { dry_run: true, ..PostParams::default() };
     let class = load::class("meanwhile", false)?;
     stage
@@ -58,4 +64,12 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
             Ok(())
         })
         .await
+}
+
+/// Whether the overview of a running `nsclass dashboard` has these words.
+async fn shows(dashboard: &Program, words: &str) -> Result<()> {
+    let printed = dashboard.stdout()?;
+    let address = printed.split_whitespace().find_map(|word| word.strip_prefix("http://")).context("no address")?;
+    let (listens, root) = address.split_at(address.find('/').context("no path")?);
+    says(&http_get(listens.parse()?, root).await?.1, &[words])
 }
