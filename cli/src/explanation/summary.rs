@@ -157,8 +157,9 @@ impl Explanation {
 
     /// Whether a tenant sees nothing wrong. In place of the binding, the last event in the namespace tells of a failure.
     pub(crate) fn is_fine_for_tenant(&self) -> bool {
-        let is_failure =
-            |event: &Event| event.reason.as_deref().and_then(Reason::named).is_some_and(Reason::is_failure);
+        let is_failure = |event: &Event| {
+            event.reason.as_deref().and_then(Reason::named).is_some_and(|reason| reason != Reason::BindingRecorded)
+        };
         self.is_for_tenant && self.is_fine() && !self.events.iter().any(is_failure)
     }
 

@@ -47,12 +47,14 @@ impl Admin {
         .await
     }
 
-    /// The commands of a page, apart from that for a terminal.
+    /// The commands of a page, apart from those that it offers to look closer.
     async fn commands(&self, path: &str, words: &str) -> Result<String> {
         eventually(format!("{path} offers a command with {words}"), async || {
             let (_, page) = http_get(self.dashboard.listens, &format!("{}{path}", self.dashboard.root)).await?;
             let copied = page.split("data-copy=\"").skip(1).filter_map(|rest| rest.split('"').next());
-            let commands: Vec<&str> = copied.filter(|command| !command.starts_with("nsclass explain")).collect();
+            let commands: Vec<&str> = copied
+                .filter(|command| !command.starts_with("nsclass explain") && !command.starts_with("nsclass check"))
+                .collect();
             ensure!(commands.iter().any(|command| command.contains(words)), "{page}");
             Ok(commands.join("\n").replace("&quot;", "\"").replace("VALUE", "5"))
         })
@@ -99,7 +101,7 @@ impl Admin {
         self.dashboard.says("/", &["Needs attention", "will be deleted at"]).await?;
         self.dashboard.says("/classes/tenant", &["shop", "create the class again"]).await?;
         self.repairs("nscb/shop", "OptingOut", "nsclass.io/suspend=true").await?;
-        self.dashboard.says("/namespaces/shop", &["before you resume the namespace"]).await
+        self.dashboard.says("/namespaces/shop", &["create it again, and then resume"]).await
     }
 
     async fn repair_rollouts(&self) -> Result<()> {

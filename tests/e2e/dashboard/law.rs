@@ -116,7 +116,7 @@ async fn c102_an_updated_page_equals_the_page_that_is_loaded_anew() -> Result<()
     for event in [Event::Repair("e"), Event::Edit(1)] {
         play(&world, &event).await?;
     }
-    browser.shows("the repair", &["4 failing", "1 ready"]).await?;
+    browser.shows("the repair", &["BindingRecorded · 1 namespace"]).await?;
     until_equal(&browser).await?;
 
     // No change of the cluster comes with the next minute.

@@ -235,7 +235,7 @@ async fn c81_explain_shows_objects_fields_and_other_managers() -> Result<()> {
         let (code, said) = nsclass(world.cp, &Identity::user(tenant.clone(), &[]), &["explain", &name]).await?;
         ensure!(code == 0 && !said.contains("??") && said.matches("cannot").count() == 1, "{said}");
         let class = format!("ask a cluster admin who manages NamespaceClass {}", world.name("std"));
-        says(&said, &["ConfigMap about: changes of its fields are undone", &class, "get namespaceclassbinding "])
+        says(&said, &["ConfigMap about: changes are undone", &class, "get namespaceclassbinding "])
     })
     .await
 }

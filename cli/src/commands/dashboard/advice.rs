@@ -67,7 +67,7 @@ pub(super) fn of_namespaces(
             has_labelled.then_some(by_label).into_iter().chain(by_name).collect()
         }
         Reason::Suspended if !has_class && !class.is_empty() => {
-            remedy = "create the class again before you resume the namespace, or it loses its objects";
+            remedy = "the class no longer exists, so create it again, and then resume the namespace";
             Vec::new()
         }
         Reason::Suspended => {

@@ -26,8 +26,8 @@ pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
         explanation.class_name.as_ref().map(|class| format!(" who manages NamespaceClass {class}")).unwrap_or_default();
     out.line(format!("\nFor a change, ask a cluster admin{class}, who sees more with: nsclass explain {name}"))?;
     out.line(format!(
-        "{}: you cannot see the kinds that you may not list, nor whether the objects are complete and up to date, which \
-         needs the permission to get namespaceclassbinding {name}",
+        "{}: you cannot see the kinds that you may not list, nor whether the operator works and the objects are up to date, \
+         which needs the permission to get namespaceclassbinding {name}",
         out.paint(Style::Warning, "Note")
     ))
 }
@@ -39,7 +39,7 @@ fn objects(explanation: &Explanation, out: &mut Output) -> Result<()> {
     for Explained { identity, protection, faults, .. } in &explanation.objects {
         let remark = match protection {
             Protection::Locked => ": locked",
-            Protection::Repaired => ": changes of its fields are undone",
+            Protection::Repaired => ": changes are undone",
             Protection::None => "",
         };
         out.line(format!("  {}{remark}", identity.readable()))?;

@@ -51,6 +51,7 @@ fn rows(view: &View<'_>, table: &Table, is_wanted: impl Fn(&Row) -> bool) -> Mar
         ul.legend { @for line in table.summary() { li { strong { (line) } } } }
         ul.legend { @for grade in [Grade::Gap, Grade::Uncertain, Grade::Pass] { li { (mark(grade)) (meaning(grade)) } } }
         @for note in &table.notes { (callout("unknown", &html! { p { (sentence(note)) } })) }
+        @if rows.is_empty() { p.soft { "No namespace matches." } }
         div.audit { table {
             thead { tr { @for title in Table::titles() { th scope="col" { (title) } } } }
             tbody {
