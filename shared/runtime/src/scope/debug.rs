@@ -1,6 +1,6 @@
 //! `/debug/scope` shows the scope as this process sees it (scope.md S50).
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use axum::{
     Router,
@@ -34,7 +34,8 @@ async fn show(
     ConnectInfo(client): ConnectInfo<SocketAddr>,
     RawQuery(query): RawQuery,
 ) -> Response {
-    if !client.ip().to_canonical().is_loopback() {
+    // The sidecar of a service mesh forwards the requests of other pods from another loopback address.
+    if ![IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&client.ip().to_canonical()) {
         return (StatusCode::FORBIDDEN, "this page is served only on loopback; use kubectl port-forward\n")
             .into_response();
     }
@@ -182,6 +183,8 @@ mod tests {
         assert_eq!(status_for("127.0.0.1:1").await, StatusCode::OK);
         // A socket for both versions of IP gives the same client this address.
         assert_eq!(status_for("[::ffff:127.0.0.1]:1").await, StatusCode::OK);
+        assert_eq!(status_for("[::1]:1").await, StatusCode::OK);
+        assert_eq!(status_for("127.0.0.6:1").await, StatusCode::FORBIDDEN);
         assert_eq!(status_for("192.0.2.1:1").await, StatusCode::FORBIDDEN);
     }
 }
