@@ -1,7 +1,7 @@
 # The baseline for every namespace of a team: only allowed traffic, limits for resources, and the members of the team as
 # editors.
 #
-#   kubectl label namespace payments var.nsclass.io/team=team-blue nsclass.io/name=baseline --field-manager=nsclass
+#   kubectl label namespace payments var.nsclass.io/team=team-blue nsclass.io/name=baseline
 #
 # A class is a list of ordinary manifests. Each namespace with the label nsclass.io/name=baseline gets these objects.
 # The operator repairs them when they are changed, updates them when this file changes, and removes them when the label

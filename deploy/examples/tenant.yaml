@@ -1,7 +1,7 @@
 # The class of docs/everyday.md. What differs between teams is an input: the groups, the quota and the
 # level of Pod Security. The Secret platform/metrics-token must exist.
 #
-#   kubectl label namespace shop nsclass.io/name=tenant --field-manager=nsclass
+#   kubectl label namespace shop nsclass.io/name=tenant
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

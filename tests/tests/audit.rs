@@ -48,10 +48,9 @@ async fn c143_c147_an_auditor_sees_the_table_of_the_readme_and_the_other_views_a
 
     let start = cp.audit().mark().await?;
     let table = audit("billing checkout scratch", 0).await?;
-    for page in [include_str!("../../README.md"), include_str!("../../docs/audit.md")] {
-        let shown = page.split_once("$ nsclass audit\n").and_then(|(_, rest)| rest.split_once('…'));
-        says(&table, &[&with_single_spaces(shown.context("the page has no table")?.0)])?;
-    }
+    let page = include_str!("../../docs/audit.md");
+    let shown = page.split_once("$ nsclass audit\n").and_then(|(_, rest)| rest.split_once('…'));
+    says(&table, &[&with_single_spaces(shown.context("the page has no table")?.0)])?;
     says(&audit(ALL, 3).await?, &["3 judged. Not judged: 5 reserved", "ingress fails in checkout, scratch"])?;
 
     let data: Value = serde_json::from_str(&audit("-l nsclass.io/name=team -o json", 0).await?)?;

@@ -1,6 +1,6 @@
 # Lets auditors read a namespace. The ClusterRole view is part of Kubernetes and does not include Secrets.
 #
-#   kubectl label namespace payments nsclass.io/name=auditors --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=auditors
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

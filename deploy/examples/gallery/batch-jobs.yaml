@@ -1,6 +1,6 @@
 # For batch jobs: a large quota for pods that have a deadline, and a small one for all others.
 #
-#   kubectl label namespace reports nsclass.io/name=batch-jobs --field-manager=nsclass
+#   kubectl label namespace reports nsclass.io/name=batch-jobs
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # For web applications: pods accept traffic only from the ingress controller and from their own namespace.
 #
-#   kubectl label namespace storefront nsclass.io/name=behind-ingress --field-manager=nsclass
+#   kubectl label namespace storefront nsclass.io/name=behind-ingress
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # Sets a log level by the name of the namespace. The first item that matches counts.
 #
-#   kubectl label namespace payments nsclass.io/name=by-name --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=by-name
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

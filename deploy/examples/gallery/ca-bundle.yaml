@@ -1,7 +1,7 @@
 # Gives pods the certificates of your own certificate authority. All namespaces follow the ConfigMap company-ca in the
 # namespace platform.
 #
-#   kubectl label namespace payments nsclass.io/name=ca-bundle --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=ca-bundle
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # An edit of this class reaches the namespaces with the label var.nsclass.io/stage=canary first, and the others in steps of ten minutes.
 #
-#   kubectl label namespace payments var.nsclass.io/stage=canary nsclass.io/name=careful --field-manager=nsclass
+#   kubectl label namespace payments var.nsclass.io/stage=canary nsclass.io/name=careful
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,7 +1,7 @@
 # Lets a pipeline deploy to a namespace. The pipeline runs in the namespace ci, where its ServiceAccount has the name of
 # the namespace that it deploys to.
 #
-#   kubectl label namespace payments nsclass.io/name=ci-deployer --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=ci-deployer
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,7 +1,7 @@
 # For clusters with Cilium: pods accept traffic only from their own namespace. The policy is a guardrail, so tenants cannot
 # change or delete it. The controller needs rights for ciliumnetworkpolicies; `nsclass rbac-check` prints the role.
 #
-#   kubectl label namespace payments nsclass.io/name=cilium var.nsclass.io/stage=canary --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=cilium var.nsclass.io/stage=canary
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,7 +1,7 @@
 # For namespaces that teams claim, one for each pull request. The ServiceAccount ci of the team's home can deploy to the
 # namespace, and delete it. A claim sets these labels:
 #
-#   kubectl label namespace blue--pr-42 nsclass.io/name=claimed-preview nsclass.io/home=blue --field-manager=nsclass
+#   kubectl label namespace blue--pr-42 nsclass.io/name=claimed-preview nsclass.io/home=blue
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

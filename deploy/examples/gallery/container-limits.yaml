@@ -1,6 +1,6 @@
 # Default, smallest and largest sizes for containers and volumes, so that one mistake cannot fill a node.
 #
-#   kubectl label namespace payments nsclass.io/name=container-limits --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=container-limits
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,7 +1,7 @@
 # Tells pods and cost reports who pays for a namespace. If the label var.nsclass.io/cost-centre is missing, the binding
 # of the namespace is not Ready and names the label.
 #
-#   kubectl label namespace payments var.nsclass.io/cost-centre=cc-4711 nsclass.io/name=cost-centre --field-manager=nsclass
+#   kubectl label namespace payments var.nsclass.io/cost-centre=cc-4711 nsclass.io/name=cost-centre
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

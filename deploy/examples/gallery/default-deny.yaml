@@ -1,6 +1,6 @@
 # Blocks all traffic of a namespace except DNS. Teams add a NetworkPolicy for each connection that they need.
 #
-#   kubectl label namespace payments nsclass.io/name=default-deny --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=default-deny
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

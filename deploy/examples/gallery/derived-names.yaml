@@ -1,6 +1,6 @@
 # Tells applications the names that their namespace has in other systems.
 #
-#   kubectl label namespace payments nsclass.io/name=derived-names --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=derived-names
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # Pods can connect only to DNS, to their own namespace, and to the addresses in this list.
 #
-#   kubectl label namespace payments nsclass.io/name=egress-allow-list --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=egress-allow-list
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # Limits how many GPUs the pods of a namespace can request. Without the label var.nsclass.io/gpus, it is one.
 #
-#   kubectl label namespace training var.nsclass.io/gpus=8 nsclass.io/name=gpu --field-manager=nsclass
+#   kubectl label namespace training var.nsclass.io/gpus=8 nsclass.io/name=gpu
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

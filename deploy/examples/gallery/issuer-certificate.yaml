@@ -3,7 +3,7 @@
 # If cert-manager renews that CA, set privateKey.rotationPolicy: Never in its Certificate. Since cert-manager 1.18, a renewal makes a new key by
 # default, and the copies then no longer verify the certificates that were issued before.
 #
-#   kubectl label namespace payments nsclass.io/name=issuer-certificate --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=issuer-certificate
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # Limits how many objects a namespace can have. This protects the API server from a script that never stops creating.
 #
-#   kubectl label namespace payments nsclass.io/name=object-counts --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=object-counts
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # For preview environments of pull requests, which must be cheap: small pods, no volumes and no load balancers.
 #
-#   kubectl label namespace shop-pr-1234 nsclass.io/name=preview --field-manager=nsclass
+#   kubectl label namespace shop-pr-1234 nsclass.io/name=preview
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # For production: web pods are evicted one at a time, and only a few pods can have a high priority.
 #
-#   kubectl label namespace checkout nsclass.io/name=production --field-manager=nsclass
+#   kubectl label namespace checkout nsclass.io/name=production
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,7 +1,7 @@
 # Gives read access to each group in a list. A label can hold one group. For several, use an annotation with the same key and a
 # value such as support,security.
 #
-#   kubectl label namespace payments nsclass.io/name=readers var.nsclass.io/readers=support --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=readers var.nsclass.io/readers=support
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,7 +1,7 @@
 # Credentials for a private registry. They are those of the Secret regcred in the namespace platform: change them there,
 # and every namespace follows within seconds.
 #
-#   kubectl label namespace payments nsclass.io/name=registry --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=registry
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

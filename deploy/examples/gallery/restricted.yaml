@@ -1,7 +1,7 @@
 # For applications that need no privileges: Kubernetes refuses pods that ask for more than the Pod Security level
 # "restricted" allows, and pods accept connections only from their own namespace.
 #
-#   kubectl label namespace payments nsclass.io/name=restricted --field-manager=nsclass
+#   kubectl label namespace payments nsclass.io/name=restricted
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,6 +1,6 @@
 # A volume that all pods of a namespace share, for example for notebooks of data scientists.
 #
-#   kubectl label namespace research nsclass.io/name=shared-volume --field-manager=nsclass
+#   kubectl label namespace research nsclass.io/name=shared-volume
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

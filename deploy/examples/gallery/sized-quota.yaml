@@ -1,6 +1,6 @@
 # Quotas of different sizes with one class. Inputs are guarded, so teams cannot raise their own quota.
 #
-#   kubectl label namespace payments var.nsclass.io/cpu=40 var.nsclass.io/memory=160Gi nsclass.io/name=sized-quota --field-manager=nsclass
+#   kubectl label namespace payments var.nsclass.io/cpu=40 var.nsclass.io/memory=160Gi nsclass.io/name=sized-quota
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -9,7 +9,7 @@
 # Until then, Argo CD deploys as cluster admin. The limits of the project alone do not confine a team.
 #
 #   policy.permit: ["argoproj.io/*/AppProject in argocd"]
-#   kubectl annotate namespace payments var.nsclass.io/groups=payments var.nsclass.io/repos=shop,ledger --field-manager=nsclass
+#   kubectl annotate namespace payments var.nsclass.io/groups=payments var.nsclass.io/repos=shop,ledger
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -1,7 +1,7 @@
 # A certificate beside the shared gateway, for each of the team's hosts. Without a list, the host is the name of the namespace.
 #
 #   policy.permit: ["cert-manager.io/*/Certificate in istio-system"]
-#   kubectl annotate namespace payments var.nsclass.io/hosts=pay,checkout --field-manager=nsclass
+#   kubectl annotate namespace payments var.nsclass.io/hosts=pay,checkout
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

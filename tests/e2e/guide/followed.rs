@@ -310,7 +310,7 @@ impl Reader {
                 "yaml"
                     if ["kind: NamespaceClass\n", "kind: NamespaceTeam\n"].iter().any(|kind| block.contains(kind)) =>
                 {
-                    self.save(&block)?
+                    self.save(&block)?;
                 }
                 "sh" => drop(self.run(&block).await?),
                 "console" => {

@@ -66,7 +66,7 @@ fn shown(page: &str) -> Result<String> {
 async fn c129_the_edit_of_the_readme_fails_the_check_of_the_guide() -> Result<()> {
     let cp = ControlPlane::exclusive().await?;
     let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
-    let class = blocks(README, "yaml").concat();
+    let class = blocks(README, "yaml").remove(0);
     for manifests in [class.as_str(), DNS, include_str!("../../../deploy/examples/pull-requests/plan-role.yaml")] {
         cp.apply_yaml(manifests).await?;
     }
@@ -125,7 +125,7 @@ async fn c129_the_edit_of_the_readme_fails_the_check_of_the_guide() -> Result<()
 async fn c132_the_check_of_the_guide_fails_for_a_missing_class_and_for_wrong_values() -> Result<()> {
     let cp = ControlPlane::exclusive().await?;
     let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
-    let class = blocks(README, "yaml").concat();
+    let class = blocks(README, "yaml").remove(0);
     let namespace =
         "apiVersion: v1\nkind: Namespace\nmetadata: { name: shop, labels: { nsclass.io/name: team-standard } }";
     let role = include_str!("../../../deploy/examples/pull-requests/plan-role.yaml");

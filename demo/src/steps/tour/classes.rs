@@ -20,12 +20,6 @@ spec:
         name: compute
       spec: { hard: { requests.cpu: '8' } }
 ";
-const TEAM: &str = "\
-apiVersion: nsclass.io/v1alpha1
-kind: NamespaceTeam
-metadata: { name: shop }
-spec: { inputs: { owner: shop-devs } }
-";
 /// A pod that uses most of the quota of its namespace.
 const POD: &str = "\
 apiVersion: v1
@@ -36,14 +30,14 @@ spec: { containers: [{ name: api, image: api, resources: { requests: { cpu: '6' 
 
 pub(super) async fn fill(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     demo.screen.step("A label gives a namespace its objects", "A class is a list of ordinary manifests.");
-    let class = README.split("```yaml\n").nth(1).and_then(|rest| rest.split("```").next());
-    shell.write("class.yaml", class.context("the README has no class")?)?;
+    let mut manifests = README.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next());
+    shell.write("class.yaml", manifests.next().context("the README has no class")?)?;
     shell.run("kubectl create namespace checkout").await?;
     shell.show("cat class.yaml && kubectl apply -f class.yaml").await?;
     shell.show("kubectl label namespace checkout nsclass.io/name=team-standard").await?;
-    shell.check("the namespace has both objects", OBJECTS, &["default-deny", "about"]).await?;
+    shell.check("the namespace has its objects", OBJECTS, &["default-deny", "compute", "about"]).await?;
 
-    shell.write("team.yaml", TEAM)?;
+    shell.write("team.yaml", manifests.next().context("the README has no team")?)?;
     shell.show("cat team.yaml && kubectl apply -f team.yaml").await?;
     shell.show("kubectl label namespace checkout nsclass.io/team=shop").await?;
     shell.check("the input has the value of its team", ABOUT, &[r#""owner":"shop-devs""#]).await
@@ -61,7 +55,7 @@ pub(super) async fn guard(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     let typo = "kubectl annotate namespace checkout var.nsclass.io/onwer=shop --dry-run=server";
     shell.check("a typo gets a warning", typo, &["did you mean var.nsclass.io/owner?"]).await?;
 
-    let row = "checkout team-standard ready limited open none unset";
+    let row = "checkout team-standard ready limited open cpu 4 unset";
     shell.check("the audit shows which guardrails are missing", "nsclass audit checkout", &[row]).await
 }
 
