@@ -11,7 +11,7 @@ use crate::{api::InputType, class::budget::MAX_OBJECT_BYTES};
 pub(crate) type Lookup<'l, 'v> = &'l dyn Fn(&Variable) -> Option<&'v str>;
 
 /// A declared input (class.md C120). Everything that reads it holds the declaration of its own class.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Input {
     pub(crate) name: String,
     /// Its annotation, its label, and the value of the team.
@@ -24,6 +24,21 @@ pub(crate) struct Input {
     pub(crate) choices: Vec<String>,
     pub(crate) min: Option<String>,
     pub(crate) max: Option<String>,
+}
+
+/// Bindings store hashes of this text in `status.failures`. So it must stay the same for the same declaration, or an old
+/// failure would count as a new one after an upgrade.
+impl std::fmt::Debug for Input {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { name, keys: [annotation, label, _], kind, is_required, default, choices, min, max } = self;
+        let mut fields = f.debug_struct("Input");
+        fields.field("name", name).field("keys", &[annotation, label]).field("kind", kind);
+        fields.field("is_required", is_required).field("default", default).field("choices", choices);
+        if min.is_some() || max.is_some() {
+            fields.field("min", min).field("max", max);
+        }
+        fields.finish()
+    }
 }
 
 impl Input {
