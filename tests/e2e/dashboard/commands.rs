@@ -16,6 +16,10 @@ fn quota(pods: &str) -> Value {
     json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute" }, "spec": { "hard": { "pods": pods } } })
 }
 
+fn budget() -> Value {
+    json!({ "apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": { "name": "a" } })
+}
+
 impl Admin {
     async fn run(&self, commands: &str) -> Result<String> {
         self.shell.run(&format!("export KUBECONFIG='{}'\n{commands}", self.dashboard.kubeconfig.display())).await
@@ -90,8 +94,7 @@ impl Admin {
 
         self.run("nsclass suspend base").await?;
         self.repairs("nsc/tenant", "Suspended", "resume base").await?;
-        let budget = json!({ "apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": { "name": "a" } });
-        self.class("tenant", json!({ "includes": ["base"], "optOutDelay": "1h", "resources": [budget] })).await?;
+        self.class("tenant", json!({ "includes": ["base"], "optOutDelay": "1h", "resources": [budget()] })).await?;
         self.repairs("nscb/shop", "Forbidden", "rbac-check").await?;
         self.until("nscb/shop", "BindingRecorded", true).await
     }
@@ -125,7 +128,9 @@ impl Admin {
         self.repairs("nsc/staged", "RolloutPaused", "rollout resume").await?;
         self.until("nsc/staged", "RolledOut", true).await?;
 
-        self.class("staged", json!({})).await?;
+        let mut without_quota = spec("3", false);
+        without_quota["resources"] = json!([budget()]);
+        self.class("staged", without_quota).await?;
         self.repairs("nsc/staged", "RemovalsPaced", "allow-removals").await
     }
 }

@@ -171,7 +171,9 @@ mod tests {
             (&[1, 2, 1, 3, 1], 4, Some("std-00000001")),
             (&[1, 2, 3, 1, 4, 1, 2], 5, None),
         ] {
-            let all = history(versions);
+            let mut all = history(versions);
+            all.sort_by_key(|revision| revision.spec.number);
+            all.dedup_by_key(|revision| revision.spec.number);
             let before = crate::revisions::previous(RevisionName::Number(number).find(&all).unwrap(), &all);
             let before = before.and_then(|before| before.metadata.name.as_deref());
             assert_eq!(before, expected, "{number} of {versions:?}");

@@ -66,7 +66,7 @@ pub(super) async fn switch(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     shell.show("kubectl label namespace checkout nsclass.io/name=production nsclass.io/team- --overwrite").await?;
     shell.until("the old objects are gone", &format!("test \"$({OBJECTS})\" = resourcequota/compute")).await?;
     let words = ["Class: production", "Ready: True", "ok ResourceQuota compute"];
-    shell.check("only the quota is left", "nsclass explain checkout", &words).await
+    shell.check("only the quota is left", "nsclass explain checkout | grep -E '^Class|^Ready|  ok '", &words).await
 }
 
 pub(super) async fn edit(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {

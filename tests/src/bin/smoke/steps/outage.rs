@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::{Api, api::PostParams};
-use nsclass_shared::names::CLASS_LABEL;
+use nsclass_shared::names::{CLASS_LABEL, TEAM_LABEL};
 use nsclass_testkit::{Program, http_get, says};
 use serde_json::json;
 
@@ -35,9 +35,10 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
             Ok(())
         })
         .await?;
+    let team = "{ apiVersion: nsclass.io/v1alpha1, kind: NamespaceTeam, metadata: { name: red }, spec: {} }";
+    stage.screen.check_now("a team can still be written", async || stage.plane().apply_yaml(team).await).await?;
     let namespaces: Api<Namespace> = Api::all(stage.client.clone());
-    let metadata =
-        json!({ "name": "meanwhile", "labels": { CLASS_LABEL: "baseline", "var.nsclass.io/team": "team-red" } });
+    let metadata = json!({ "name": "meanwhile", "labels": { CLASS_LABEL: "baseline", "var.nsclass.io/team": "team-red", TEAM_LABEL: "red" } });
     let namespace = serde_json::from_value(json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata }))?;
     namespaces.create(&PostParams::default(), &namespace).await?;
     stage
