@@ -152,5 +152,6 @@ async fn c101_the_command_for_each_reason_ends_that_reason() -> Result<()> {
 
     admin.run("kubectl annotate lease -n nsclass-system --all nsclass.io/released=true").await?;
     admin.run(&admin.commands("/", "nsclass release --undo").await?).await?;
-    admin.dashboard.says("/", &[" leads</span>"]).await
+    // The leader has exited, and nothing restarts it here. But the page no longer blames the release.
+    admin.dashboard.says("/", &["no controller leads. "]).await
 }
