@@ -1,3 +1,4 @@
-//! Claims during faults.
+//! Claims during faults, and what the API server refuses to teams.
 
 mod faults;
+mod guards;

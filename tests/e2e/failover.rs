@@ -6,4 +6,5 @@ mod first_lists;
 mod hand_edits;
 mod lost;
 mod rollout;
+mod standby;
 mod takeover;

@@ -4,6 +4,7 @@
 pub(crate) mod argo_cd;
 pub(crate) mod claims;
 pub(crate) mod classes;
+pub(crate) mod deleting;
 pub(crate) mod denier;
 pub(crate) mod front;
 pub(crate) mod leadership;

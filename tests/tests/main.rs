@@ -11,7 +11,6 @@ mod audit;
 mod claims;
 mod command_line;
 mod installation;
-mod leadership;
 mod licence;
 mod namespaces;
 mod platforms;

@@ -14,7 +14,10 @@ use nsclass_shared::{api::get_condition, names::CLASS_LABEL};
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually};
 use serde_json::json;
 
-use crate::helpers::classes::{Stage, class_says, config_map, items, says};
+use crate::helpers::{
+    classes::{Stage, class_says, config_map, items, says},
+    plans::nsclass,
+};
 
 async fn explained(cp: &ControlPlane, arguments: &[&str], code: i32) -> Result<String> {
     let kubeconfig = cp.kubeconfig(&format!("explain-{}", arguments[0]), &Identity::Admin)?;
@@ -275,7 +278,7 @@ async fn c38_c81_a_tenant_sees_why_something_is_missing_but_no_secret_and_no_oth
     let (tenant, name) = (Identity::user("tenant", &["devs"]), world.name("pay"));
     let sees = async |words: &str| {
         eventually(format!("the tenant sees {words}"), async || {
-            let (code, said) = super::plan::nsclass(&cp, &tenant, &["explain", &name]).await?;
+            let (code, said) = nsclass(&cp, &tenant, &["explain", &name]).await?;
             ensure!(
                 (code == 0) == said.contains("has everything") && said.contains("RoleBinding team: locked"),
                 "{said}"

@@ -9,7 +9,10 @@ use nsclass_shared::api::NamespaceClassBinding;
 use nsclass_testkit::{Identity, eventually, says};
 use serde_json::{Value, json};
 
-use crate::helpers::classes::{Stage, follows, objects};
+use crate::helpers::{
+    classes::{Stage, follows, objects},
+    plans::nsclass,
+};
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
 
@@ -61,7 +64,7 @@ async fn c120_c121_a_bad_value_holds_back_first_access_keeps_the_quota_and_lets_
     ensure!(message.contains(r#"var.nsclass.io/cpu cannot be "16GB"; write a quantity"#), "{message}");
     ensure!(grants.get_opt("admins").await?.is_none() && quotas.get_opt("compute").await?.is_none());
 
-    let (_, said) = super::plan::nsclass(world.cp, &Identity::Admin, &["explain", &world.name("shop")]).await?;
+    let (_, said) = nsclass(world.cp, &Identity::Admin, &["explain", &world.name("shop")]).await?;
     says(&said, &["not there, because it fails or waits: RoleBinding admins"])?;
 
     annotate("cpu", None).await?;
@@ -69,7 +72,7 @@ async fn c120_c121_a_bad_value_holds_back_first_access_keeps_the_quota_and_lets_
     annotate("cpu", Some("2")).await?;
     annotate("admins", Some("devs,leavers,system:all")).await?;
     has("2", Some(2)).await?;
-    let (_, said) = super::plan::nsclass(world.cp, &Identity::Admin, &["explain", &world.name("shop")]).await?;
+    let (_, said) = nsclass(world.cp, &Identity::Admin, &["explain", &world.name("shop")]).await?;
     says(&said, &["!! admins: ", "ok cpu: "])?;
 
     annotate("cpu", Some("lots")).await?;

@@ -11,8 +11,10 @@ use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{Identity, ScratchDir, audit::Mark, eventually};
 use serde_json::{Value, json};
 
-use super::plan::nsclass;
-use crate::helpers::classes::{Stage, objects, says};
+use crate::helpers::{
+    classes::{Stage, objects, says},
+    plans::nsclass,
+};
 
 /// Namespaces that have the objects.
 const MANY: usize = 12;

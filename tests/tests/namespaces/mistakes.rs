@@ -8,10 +8,9 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use super::plan::{nsclass, planned};
 use crate::helpers::{
     classes::{Stage, class_says, config_map, follows, items, says},
-    plans::{class, plan},
+    plans::{class, nsclass, plan, planned},
     webhook::denied,
 };
 

@@ -12,8 +12,10 @@ use nsclass_testkit::{
 };
 use serde_json::{Value, json};
 
-use super::plan::nsclass;
-use crate::helpers::classes::{Stage, says};
+use crate::helpers::{
+    classes::{Stage, says},
+    plans::nsclass,
+};
 
 /// The namespaces, as Flux has applied them. Returns their prefix.
 async fn create(world: &Stage) -> Result<String> {

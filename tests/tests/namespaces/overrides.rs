@@ -11,8 +11,7 @@ use nsclass_shared::api::{conditions::MISTYPED_KEYS, get_condition};
 use nsclass_testkit::{Identity, eventually, says};
 use serde_json::{Value, json};
 
-use super::plan::nsclass;
-use crate::helpers::classes::Stage;
+use crate::helpers::{classes::Stage, plans::nsclass};
 
 const KEY: &str = "quota.nsclass.io/compute";
 

@@ -4,60 +4,16 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 use kube::{ResourceExt, api::PostParams};
-use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Program, ScratchDir};
-use serde_json::{Value, json};
+use nsclass_testkit::Identity;
+use serde_json::json;
 
 use crate::helpers::{
     classes::{Stage, config_map, follows, for_objects, maps, says},
-    plans::{class, plan},
+    plans::{class, nsclass, plan, planned},
 };
 
 /// Namespaces of the class whose edit is planned.
 const MANY: usize = 60;
-
-/// Exit code and output of `nsclass`.
-pub(super) async fn nsclass(cp: &ControlPlane, user: &Identity, arguments: &[&str]) -> Result<(i32, String)> {
-    // Tests run at the same time, and a kubeconfig with the same name is replaced.
-    let name = if matches!(user, Identity::Admin) { "plan-admin" } else { "plan-tenant" };
-    let kubeconfig = cp.kubeconfig(name, user)?;
-    let program = Program::named("nsclass").args(arguments).env("KUBECONFIG", kubeconfig).start().await?;
-    let code = program.wait(GENEROUS).await?.code().context("killed")?;
-    ensure!(code != 2, "{}", program.stderr()?);
-    Ok((code, program.stdout()?))
-}
-
-/// The changes that a plan of this class predicts: namespace, object, and whether it is deleted.
-pub(super) async fn planned(
-    world: &Stage,
-    short: &str,
-    spec: &Value,
-    more: &[&str],
-) -> Result<(Value, BTreeSet<(String, String, bool)>)> {
-    let dir = ScratchDir::new("nsclass-plan-")?;
-    let file = dir.path().join("class.yaml");
-    let class = json!({
-        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": world.name(short) }, "spec": spec,
-    });
-    std::fs::write(&file, class.to_string())?;
-    let file = file.to_str().context("a path")?;
-    let (code, report) =
-        nsclass(world.cp, &Identity::Admin, &[&["plan", "-f", file, "-o", "json"], more].concat()).await?;
-    let report: Value = serde_json::from_str(&report)?;
-    let groups = report["groups"].as_array().context("groups")?;
-    ensure!(code == i32::from(!groups.is_empty()), "exit code {code}: {report}");
-    let mut changes = BTreeSet::new();
-    for group in groups {
-        for namespace in group["namespaces"].as_array().into_iter().flatten().filter_map(Value::as_str) {
-            for change in group["changes"].as_array().into_iter().flatten() {
-                let object =
-                    change["object"].as_str().and_then(|object| object.split_once(' ')).context("an object")?.1;
-                let object = object.replace("{{ .Namespace.Name }}", namespace);
-                changes.insert((namespace.to_owned(), object, change["action"] == "Delete"));
-            }
-        }
-    }
-    Ok((report, changes))
-}
 
 #[tokio::test]
 async fn c80_every_planned_change_happens_and_no_other() -> Result<()> {

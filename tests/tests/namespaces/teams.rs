@@ -9,10 +9,9 @@ use nsclass_shared::{
 use nsclass_testkit::{Identity, eventually, says};
 use serde_json::{Value, json};
 
-use super::plan::nsclass;
 use crate::helpers::{
     classes::{Stage, objects},
-    plans::plan,
+    plans::{nsclass, plan},
 };
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";

@@ -9,9 +9,9 @@ use nsclass_shared::names::EXCEPT_ANNOTATION;
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, World, eventually, until_rule_denies};
 use serde_json::{Value, json};
 
-use crate::{
-    helpers::classes::{Stage, config_map, follows, items, maps, objects, says},
-    namespaces::plan::{nsclass, planned},
+use crate::helpers::{
+    classes::{Stage, config_map, follows, items, maps, objects, says},
+    plans::{nsclass, planned},
 };
 
 fn annotated(mut item: Value, annotations: &Value) -> Value {

@@ -5,8 +5,11 @@ use nsclass_testkit::{Identity, eventually};
 use serde_json::{Value, json};
 
 use crate::{
-    helpers::classes::{Stage, config_map, ensure_maps, follows, items, objects, refused, says},
-    namespaces::{classes::configuration::Configured, plan::nsclass},
+    helpers::{
+        classes::{Stage, config_map, ensure_maps, follows, items, objects, refused, says},
+        plans::nsclass,
+    },
+    namespaces::classes::configuration::Configured,
 };
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";

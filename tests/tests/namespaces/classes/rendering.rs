@@ -4,9 +4,9 @@ use anyhow::{Result, ensure};
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 
-use crate::{
-    helpers::classes::{Stage, config_map, ensure_maps, follows, items, maps, objects, says},
-    namespaces::plan::planned,
+use crate::helpers::{
+    classes::{Stage, config_map, ensure_maps, follows, items, maps, objects, says},
+    plans::planned,
 };
 
 #[tokio::test]

@@ -10,9 +10,9 @@ use nsclass_shared::names::{LEFT_BEHIND_ANNOTATION, MANAGED_LABEL};
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use crate::{
-    helpers::classes::{Stage, config_map, ensure_maps, follows, items, maps, objects, says},
-    namespaces::plan::planned,
+use crate::helpers::{
+    classes::{Stage, config_map, ensure_maps, follows, items, maps, objects, says},
+    plans::planned,
 };
 
 fn class(adoption: &str, resources: &[Value]) -> Value {

@@ -12,7 +12,7 @@ use nsclass_shared::api::crds;
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, PATIENT_LEADER, World, eventually};
 use serde_json::json;
 
-use crate::namespaces::deleting::{cluster_role, config_map, config_maps, ensure_held, role_of};
+use crate::helpers::deleting::{cluster_role, config_map, config_maps, ensure_held, role_of};
 
 #[tokio::test]
 async fn c42_the_cluster_scoped_objects_of_a_deleted_namespace_are_deleted() -> Result<()> {

@@ -9,7 +9,7 @@ use kube::{
 use nsclass_testkit::{Operator, World, eventually};
 use serde_json::json;
 
-use crate::namespaces::deleting::{config_map, config_maps, inventory};
+use crate::helpers::deleting::{config_map, config_maps, inventory};
 
 #[tokio::test]
 async fn c40_only_objects_in_the_inventory_with_valid_marks_are_deleted() -> Result<()> {

@@ -11,9 +11,9 @@ use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
 use nsclass_testkit::{Identity, Operator, World, eventually, holds_for};
 use serde_json::json;
 
-use crate::namespaces::{
-    plan::nsclass,
-    removals::{allow_removals, class, fill, having, settles_at, waiting},
+use crate::{
+    helpers::plans::nsclass,
+    namespaces::removals::{allow_removals, class, fill, having, settles_at, waiting},
 };
 
 #[tokio::test]

@@ -13,9 +13,9 @@ use super::{
     GRANT, Object, POLICY, item,
     life::{RBAC, TEAMS, annotate, crew, groups},
 };
-use crate::{
-    helpers::classes::{Stage, follows, items, says},
-    namespaces::plan::{nsclass, planned},
+use crate::helpers::{
+    classes::{Stage, follows, items, says},
+    plans::{nsclass, planned},
 };
 
 /// The namespace `pay`, whose teams `former` and `stays` have the role `view`.

@@ -10,9 +10,9 @@ use super::{
     life::{TEAMS, annotate, crew, groups},
     map,
 };
-use crate::{
-    helpers::classes::{follows, items, says},
-    namespaces::plan::nsclass,
+use crate::helpers::{
+    classes::{follows, items, says},
+    plans::nsclass,
 };
 
 /// A world whose namespace `hub` is a permitted target.

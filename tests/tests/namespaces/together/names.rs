@@ -9,9 +9,9 @@ use nsclass_testkit::{Identity, eventually};
 use serde_json::{Value, json};
 
 use super::{GRANT, Object, item, map};
-use crate::{
-    helpers::classes::{Stage, follows, items, says},
-    namespaces::plan::{nsclass, planned},
+use crate::helpers::{
+    classes::{Stage, follows, items, says},
+    plans::{nsclass, planned},
 };
 
 /// Without encoding, the requests for two of them would be for the role binding `other`.

@@ -5,9 +5,9 @@ use nsclass_testkit::{GENEROUS, Program};
 use serde_json::json;
 
 use super::{MAP, Object, item};
-use crate::{
-    helpers::classes::{Stage, class_says, follows, says},
-    namespaces::plan::planned,
+use crate::helpers::{
+    classes::{Stage, class_says, follows, says},
+    plans::planned,
 };
 
 #[tokio::test]

@@ -9,9 +9,9 @@ use super::{
     life::{TEAMS, annotate},
     map,
 };
-use crate::{
-    helpers::classes::{Stage, class_says, follows, items, says},
-    namespaces::plan::{nsclass, planned},
+use crate::helpers::{
+    classes::{Stage, class_says, follows, items, says},
+    plans::{nsclass, planned},
 };
 
 const ROLE: Kind = ["rbac.authorization.k8s.io/v1", "Role", "roles"];

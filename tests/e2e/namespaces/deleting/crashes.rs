@@ -12,7 +12,7 @@ use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
 use serde_json::{Value, json};
 
-use crate::namespaces::deleting::{cluster_role, config_map};
+use crate::helpers::deleting::{cluster_role, config_map, config_maps, role_of};
 
 const NAMESPACES: usize = 12;
 const KILLS: u32 = 10;
@@ -112,7 +112,7 @@ async fn fault13_a_namespace_deleted_during_its_first_reconcile_leaves_nothing()
     }
     world.unbound("pay").await?;
     eventually("no cluster-scoped object is left", async || {
-        ensure!(crate::namespaces::deleting::role_of(&world, "pay").await?.is_none(), "the ClusterRole still exists");
+        ensure!(role_of(&world, "pay").await?.is_none(), "the ClusterRole still exists");
         Ok(())
     })
     .await
@@ -154,7 +154,7 @@ async fn after_an_outage_of_the_api_server_reconciling_continues() -> Result<()>
     for name in ["a", "b", "c"] {
         world.ready(name, "std").await?;
     }
-    let uid = crate::namespaces::deleting::config_maps(&world, "a").get("about").await?.uid();
+    let uid = config_maps(&world, "a").get("about").await?.uid();
     cp.stop_api_server()?;
     // Long enough for watches to fail and be retried.
     tokio::time::sleep(Duration::from_secs(5)).await;
@@ -166,18 +166,15 @@ async fn after_an_outage_of_the_api_server_reconciling_continues() -> Result<()>
     for name in ["a", "b", "c"] {
         eventually(format!("{name} follows the edit"), async || {
             operator.program().ensure_running()?;
-            let about = crate::namespaces::deleting::config_maps(&world, name).get("about").await?;
+            let about = config_maps(&world, name).get("about").await?;
             ensure!(about.data.as_ref().is_some_and(|data| data["value"] == "2"), "{about:?}");
-            ensure!(
-                crate::namespaces::deleting::config_maps(&world, name).get_opt("more").await?.is_some(),
-                "more does not exist"
-            );
+            ensure!(config_maps(&world, name).get_opt("more").await?.is_some(), "more does not exist");
             Ok(())
         })
         .await?;
         world.ready(name, "std").await?;
     }
-    ensure!(crate::namespaces::deleting::config_maps(&world, "a").get("about").await?.uid() == uid, "recreated");
+    ensure!(config_maps(&world, "a").get("about").await?.uid() == uid, "recreated");
     let deleted = cp.audit().all().await?.by_agent("nsclass-controller").verb("delete");
     ensure!(deleted.is_empty(), "{deleted}");
     operator.program().ensure_running()?;

@@ -9,7 +9,7 @@ use nsclass_shared::names::FIELD_MANAGER;
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, PATIENT_LEADER, World, eventually};
 use serde_json::json;
 
-use crate::namespaces::deleting::{cluster_role, config_map, config_maps, ensure_held, role_of};
+use crate::helpers::deleting::{cluster_role, config_map, config_maps, ensure_held, role_of};
 
 const CONFIG: &str = "controller: { periodicPassSeconds: 10, namespaceFinalizer: Never }\n";
 

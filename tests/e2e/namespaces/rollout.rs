@@ -14,8 +14,10 @@ use nsclass_shared::{
 use nsclass_testkit::{GENEROUS, Identity, OPERATOR_NAMESPACE, Program, ScratchDir, assets, eventually, holds_for};
 use serde_json::{Value, json};
 
-use super::plan::nsclass;
-use crate::helpers::classes::{Stage, class_says, config_map, follows, maps, says};
+use crate::helpers::{
+    classes::{Stage, class_says, config_map, follows, maps, says},
+    plans::nsclass,
+};
 
 const SHORTS: [&str; 4] = ["canary", "a", "b", "c"];
 

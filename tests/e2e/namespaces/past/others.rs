@@ -13,9 +13,9 @@ use super::{
     model::NAME,
     workload::{DEPLOYMENT, deployment},
 };
-use crate::{
-    helpers::classes::{Stage, config_map, follows, for_objects, maps, objects, says},
-    namespaces::plan::planned,
+use crate::helpers::{
+    classes::{Stage, config_map, follows, for_objects, maps, objects, says},
+    plans::{nsclass, planned},
 };
 
 pub(super) const CONFIG_MAP: [&str; 3] = ["v1", "ConfigMap", "configmaps"];
@@ -213,8 +213,7 @@ async fn c80_the_verdict_names_an_overwritten_field_and_its_manager_but_not_its_
     });
     std::fs::write(&file, manifest.to_string())?;
     let arguments = ["plan", "--check", "--fail-on=removals", "-f", file.path().to_str().context("a path")?];
-    let (code, text) =
-        crate::namespaces::plan::nsclass(world.cp, &nsclass_testkit::Identity::Admin, &arguments).await?;
+    let (code, text) = nsclass(world.cp, &nsclass_testkit::Identity::Admin, &arguments).await?;
     ensure!(code == 0 && !text.contains("team-pool"), "{code}: {text}");
     says(&text, &["Passed, if no team needs its overwritten values", &format!("{field} of \"team-tool\"")])
 }

@@ -13,9 +13,9 @@ use nsclass_testkit::{
 use serde_json::{Value, json};
 
 use super::{deny, policies};
-use crate::{
-    helpers::classes::{Stage, config_map, follows, items, maps, objects, says},
-    namespaces::plan::nsclass,
+use crate::helpers::{
+    classes::{Stage, config_map, follows, items, maps, objects, says},
+    plans::nsclass,
 };
 
 /// Makes admission set a field in every write of a resource in the namespace `pay`.

@@ -10,9 +10,9 @@ use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually
 use serde_json::{Value, json};
 
 use super::model::{NAME, definition};
-use crate::{
-    helpers::classes::{Stage, follows, for_objects, objects, says},
-    namespaces::plan::planned,
+use crate::helpers::{
+    classes::{Stage, follows, for_objects, objects, says},
+    plans::planned,
 };
 
 fn class(api_version: &str, spec: &Value) -> Value {

@@ -12,8 +12,10 @@ use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually, holds_for};
 use serde_json::{Value, json};
 
-use super::plan::nsclass;
-use crate::helpers::classes::{Stage, class_says, config_map, follows, items, objects, of_controller, says};
+use crate::helpers::{
+    classes::{Stage, class_says, config_map, follows, items, objects, of_controller, says},
+    plans::nsclass,
+};
 
 const GAUGES: &str = "
 apiVersion: apiextensions.k8s.io/v1

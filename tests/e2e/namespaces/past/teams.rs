@@ -12,9 +12,9 @@ use super::{
     model::NAME,
     others::{CONFIG_MAP, until_warned},
 };
-use crate::{
-    helpers::classes::{Stage, config_map, follows, for_objects, objects, says},
-    namespaces::plan::planned,
+use crate::helpers::{
+    classes::{Stage, config_map, follows, for_objects, objects, says},
+    plans::planned,
 };
 
 fn class(drift: &str, item: &Value) -> Value {

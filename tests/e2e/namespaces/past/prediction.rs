@@ -8,7 +8,7 @@ use super::{
     fields::is_within,
     model::{Kind, NAME},
 };
-use crate::namespaces::plan::nsclass;
+use crate::helpers::plans::nsclass;
 
 /// A plan in JSON.
 #[derive(Default)]
