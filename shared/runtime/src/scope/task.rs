@@ -14,10 +14,10 @@ use kube::{
     },
 };
 use nsclass_shared::{
-    class::render::overrides,
+    class::render::{exception, overrides},
     names::{
-        ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, FINALIZER, GUARDED_PREFIX,
-        INHERITED_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
+        ALLOW_REMOVALS_ANNOTATION, FINALIZER, GUARDED_PREFIX, INHERITED_ANNOTATION, NAMESPACE_METADATA_ANNOTATION,
+        SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
     },
     scope::{Change, Direction, Index, ScopeRule, WatchedNamespace},
 };
@@ -195,9 +195,7 @@ fn is_needed_annotation(key: &str, value: &str) -> bool {
         return true;
     }
     // These annotations are kept at any length. Dropping a long list of exceptions would end the exceptions.
-    if [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, INHERITED_ANNOTATION].contains(&key)
-        || overrides::object_of(key).is_some()
-    {
+    if exception::resembles_key(key) || key == INHERITED_ANNOTATION || overrides::object_of(key).is_some() {
         return true;
     }
     SHORT_ANNOTATIONS.contains(&key) && value.len() <= LONGEST_SHORT_VALUE

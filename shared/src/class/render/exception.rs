@@ -57,14 +57,8 @@ impl End {
 /// The entries in the annotations of a namespace, each as `KIND/NAME` with its end. Of several for one object, the one
 /// that lasts longest counts.
 pub(crate) fn entries(annotations: &BTreeMap<String, String>) -> Vec<(&str, End)> {
-    let list = |key: &str| {
-        let entries = annotations.get(key).into_iter().flat_map(|text| text.split([',', '\n']));
-        entries.map(str::trim).filter(|entry| !entry.is_empty())
-    };
-    let with_ends = list(EXCEPT_UNTIL_ANNOTATION).map(|entry| match entry.rsplit_once('=') {
-        Some((object, time)) => (object.trim_end(), End::parse(time.trim_start())),
-        None => (entry, End::Unreadable),
-    });
+    let list = |key: &str| annotations.get(key).into_iter().flat_map(|text| split(text));
+    let with_ends = list(EXCEPT_UNTIL_ANNOTATION).map(with_end);
     let mut all: Vec<_> = list(EXCEPT_ANNOTATION).map(|entry| (entry, End::Never)).chain(with_ends).collect();
 
     // An entry without a group names its kind in every group.
@@ -82,6 +76,27 @@ pub(crate) fn entries(annotations: &BTreeMap<String, String>) -> Vec<(&str, End)
             .all(|kind| longest.get(&Some((kind, name.clone()))).is_none_or(|it| it <= end))
     });
     all
+}
+
+/// Whether this is one of the two keys, or a typo of one. Only the guarded prefix counts, so that no tenant can write it.
+pub fn resembles_key(key: &str) -> bool {
+    key.starts_with("nsclass.io/") && ANNOTATIONS.iter().any(|right| distance(key, right).is_some())
+}
+
+fn entries_of_mistyped_keys(annotations: &BTreeMap<String, String>) -> impl Iterator<Item = (&str, End)> {
+    let mistyped = annotations.iter().filter(|(key, _)| !ANNOTATIONS.contains(&key.as_str()) && resembles_key(key));
+    mistyped.flat_map(|(_, text)| split(text)).map(with_end)
+}
+
+fn split(list: &str) -> impl Iterator<Item = &str> {
+    list.split([',', '\n']).map(str::trim).filter(|entry| !entry.is_empty())
+}
+
+fn with_end(entry: &str) -> (&str, End) {
+    match entry.rsplit_once('=') {
+        Some((object, time)) => (object.trim_end(), End::parse(time.trim_start())),
+        None => (entry, End::Unreadable),
+    }
 }
 
 /// A sentence for each exception whose time cannot be read.

@@ -7,9 +7,9 @@ use nsclass_testkit::{Identity, World, eventually};
 use serde_json::{Value, json};
 
 use super::{GRANT, MAP, Object, POLICY, QUOTA, annotated, deny, item, map};
-use crate::{
-    helpers::classes::{Stage, class_says, follows, items, says},
-    namespaces::plan::nsclass,
+use crate::helpers::{
+    classes::{Stage, class_says, follows, items, says},
+    plans::nsclass,
 };
 
 const ADMINS: &str = "var.nsclass.io/admins";
@@ -217,4 +217,30 @@ async fn c77_a_namespace_without_a_class_reports_a_mistyped_end_of_its_grant() -
         Ok(())
     })
     .await
+}
+
+#[tokio::test]
+async fn c77_an_exception_stays_while_its_entry_stands_under_a_mistyped_key() -> Result<()> {
+    const TYPO: &str = "nsclass.io/except-untill";
+    let world = Stage::open("c77-key").await?;
+    let grant = item(GRANT, "vendor", json!({ "roleRef": role("view"), "subjects": groups(&["web"]) }));
+    world.class("std", items(&[grant])).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    world.ready("pay", "std").await?;
+    let vendor = Object(&world, "pay", GRANT, "vendor");
+    annotate(&world, json!({ EXCEPT: "RoleBinding/vendor" })).await?;
+    vendor.has(LOCK, Value::Null).await?;
+
+    annotate(&world, json!({ EXCEPT: null, TYPO: "RoleBinding/vendor=2099-01-01T00:00:00Z" })).await?;
+
+    eventually("the exception is marked", async || {
+        let status = world.ready("pay", "std").await?.status.context("no status")?;
+        ensure!(matches!(&status.exceptions[..], [only] if only.mistyped), "{status:?}");
+        Ok(())
+    })
+    .await?;
+    vendor.has(LOCK, Value::Null).await?;
+
+    annotate(&world, json!({ TYPO: null })).await?;
+    vendor.has(LOCK, json!("Repair")).await.map(drop)
 }

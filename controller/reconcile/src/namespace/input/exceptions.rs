@@ -64,7 +64,7 @@ pub(super) fn without_exceptions(
     class
 }
 
-/// Keeps each active exception whose entry is now mistyped. Otherwise the typo would overwrite what a team has made of
+/// Keeps each active exception whose entry or key is now mistyped. Otherwise the typo would overwrite what a team has made of
 /// its object. An entry is no typo if it names an item of the class, or if it was there beside the right one.
 pub(super) fn keep_mistyped(exceptions: &mut Exceptions, class: Option<&ClassState>, status: Option<&BindingStatus>) {
     let rendering = if let Some(ClassState::Accepted(_, rendering)) = class { Some(rendering) } else { None };
@@ -87,7 +87,8 @@ pub(super) fn keep_mistyped(exceptions: &mut Exceptions, class: Option<&ClassSta
         }
         let is_slip =
             |entry: &str| is_slip_of(entry, object) && !names_an_item(entry) && (*mistyped || !was_there(entry));
-        if let Some((_, end)) = exceptions.entries.iter().find(|(entry, _)| is_slip(entry)) {
+        let slip = exceptions.entries.iter().find_map(|(entry, end)| is_slip(entry).then_some(end));
+        if let Some(end) = slip.or_else(|| exceptions.under_mistyped_keys.get(object)) {
             kept.insert(object.clone(), *end);
         }
     }
@@ -150,6 +151,30 @@ mod tests {
             keep_mistyped(&mut exceptions, Some(&class), Some(&status));
 
             assert_eq!(exceptions.covers(&quota, "compute"), stays, "{name}");
+        }
+    }
+
+    #[test]
+    fn c77_a_typo_in_the_key_ends_no_exception_and_begins_none() {
+        let quota = GroupKind { group: String::new(), kind: "ResourceQuota".into() };
+        let status = serde_json::json!({ "exceptions": [{ "object": "ResourceQuota/compute", "state": "Active" }] });
+        let status: BindingStatus = serde_json::from_value(status).unwrap();
+        let now: Timestamp = "2027-01-01T00:00:00Z".parse().unwrap();
+
+        for (key, end, stays) in [
+            ("nsclass.io/excpet", "", true),
+            ("nsclass.io/except-untill", "=2027-02-01T00:00:00Z", true),
+            ("nsclass.io/except-untill", "=2026-12-01T00:00:00Z", false),
+            // A tenant can write this key.
+            ("nsclas.io/except", "", false),
+            ("nsclass.io/kept", "", false),
+        ] {
+            let annotations = [(key.to_owned(), format!("ResourceQuota/compute{end}, ResourceQuota/new{end}"))];
+            let mut exceptions = Exceptions::of(&BTreeMap::new(), &annotations.into(), now);
+
+            keep_mistyped(&mut exceptions, None, Some(&status));
+
+            assert_eq!(["compute", "new"].map(|name| exceptions.covers(&quota, name)), [stays, false], "{key}{end}");
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use super::{End, entries, names, unreadable_ends};
+use super::{End, entries, entries_of_mistyped_keys, names, unreadable_ends};
 use crate::{
     identity::{GroupKind, ObjectIdentity},
     names::HOME_LABEL,
@@ -17,6 +17,8 @@ pub struct Exceptions {
     pub entries: BTreeMap<String, Option<Timestamp>>,
     /// Those of the `entries` that the annotations now have only in a mistyped form. The reconcile adds them.
     pub mistyped: BTreeSet<String>,
+    /// What stands under a typo of one of the two keys, and is not over. It can keep an exception, but begins none.
+    pub under_mistyped_keys: BTreeMap<String, Option<Timestamp>>,
     /// Those of the `entries` that are meant to end, also if their time cannot be read.
     pub temporary: BTreeSet<String>,
     /// Those whose time is over.
@@ -42,6 +44,10 @@ impl Exceptions {
             over: over.into_iter().map(|(entry, _)| entry.to_owned()).collect(),
             unreadable: if is_claimed { Vec::new() } else { unreadable_ends(annotations) },
             mistyped: BTreeSet::new(),
+            under_mistyped_keys: entries_of_mistyped_keys(annotations)
+                .filter(|(_, end)| !end.has_passed(now))
+                .map(|(entry, end)| (entry.to_owned(), end.time()))
+                .collect(),
             is_claimed,
             namespace: String::new(),
         }

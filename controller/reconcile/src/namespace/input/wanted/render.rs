@@ -195,7 +195,7 @@ impl Wanted<'_> {
     fn exceptions(&self, lookups: &Lookups<'_>, now: Timestamp) -> Exceptions {
         let Some(namespace) = self.subject.namespace else { return Exceptions::default() };
         // What was looked up is newer. Keys that changed together with an exception must not reach its object.
-        let is_looked_up = exception::ANNOTATIONS.iter().any(|key| lookups.annotations.contains_key(*key));
+        let is_looked_up = lookups.annotations.keys().any(|key| exception::resembles_key(key));
         let annotations = if is_looked_up { lookups.annotations } else { namespace.annotations() };
         Exceptions::of(namespace.labels(), annotations, now).in_namespace(self.subject.name)
     }
