@@ -8,7 +8,7 @@
 
 mod shared_answers;
 
-use std::time::Duration;
+use std::{pin::pin, time::Duration};
 
 use futures::{StreamExt, TryStreamExt, stream};
 use k8s_openapi::api::{
@@ -75,11 +75,24 @@ impl Authors {
 
     /// These answers decide about a write, so each request gets its own.
     async fn lacking(&self, author: &UserInfo, needed: Vec<Needed>) -> Result<Vec<Missing>, Failure> {
-        // Most authors are cluster admins, and one review answers all questions about them.
-        if needed.len() > 1 && self.is_allowed(review_of(author, everything())).await? {
-            return Ok(Vec::new());
+        if needed.len() <= 1 {
+            return self.ask_each(author, needed).await;
         }
 
+        // Most authors are cluster admins, and one review answers all questions about them. It is only a shortcut: an
+        // authorizer of a cloud can be slow with it, or fail.
+        let mut is_admin = pin!(self.is_allowed(review_of(author, everything())));
+        match timeout(self.deadline / 2, &mut is_admin).await {
+            Ok(Ok(true)) => Ok(Vec::new()),
+            Ok(_) => self.ask_each(author, needed).await,
+            Err(_) => tokio::select! {
+                Ok(true) = is_admin => Ok(Vec::new()),
+                lacking = self.ask_each(author, needed) => lacking,
+            },
+        }
+    }
+
+    async fn ask_each(&self, author: &UserInfo, needed: Vec<Needed>) -> Result<Vec<Missing>, Failure> {
         let asked = stream::iter(needed.into_iter().map(|needed| self.ask(author, needed)));
         let lacking: Vec<Option<Missing>> = asked.buffered(MAX_CONCURRENT_REVIEWS).try_collect().await?;
         Ok(lacking.into_iter().flatten().collect())

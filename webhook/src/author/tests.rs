@@ -110,6 +110,21 @@ async fn a01_each_write_of_a_cluster_admin_costs_one_review() {
 }
 
 #[tokio::test]
+async fn a01_if_the_review_of_everything_is_slow_or_fails_the_single_permissions_decide() {
+    for status in [StatusCode::REQUEST_TIMEOUT, StatusCode::INTERNAL_SERVER_ERROR] {
+        for is_allowed in [true, false] {
+            let (authors, _) = server(move |spec| {
+                if spec.resource_attributes == Some(everything()) { (status, json!({})) } else { verdict(is_allowed) }
+            });
+
+            let missing = authors.check(Some(&user()), creating(&grant())).await.unwrap();
+
+            assert_eq!(missing.is_empty(), is_allowed, "{status}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a27_writes_at_the_same_time_share_their_reviews_of_the_controller() {
     let reviews_for = async |writes: usize| {
         let (authors, asked) = server(|_| verdict(true));
