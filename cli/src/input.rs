@@ -17,7 +17,10 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 use nsclass_manifests::kinds::KindTable;
-use nsclass_shared::config::{Config, Settings};
+use nsclass_shared::{
+    config::{Config, Settings},
+    text::nearest,
+};
 
 use crate::output::{print_warning, progress};
 pub(crate) use definitions::{defined_schemas, definitions};
@@ -190,6 +193,12 @@ fn warn_about_likely_mistakes(documents: &[Document]) {
         // A kustomization needs no kind.
         if !document.value["kind"].is_string() && !is_kustomization(document.file()) {
             print_warning(&format!("{}: this document has no kind, so it is not an object", document.place("")));
+        }
+        if let Some(kind) = document.value["kind"].as_str().filter(|kind| *kind != "Namespace")
+            && document.value["apiVersion"] == "v1"
+            && nearest(kind, ["Namespace"]).is_some()
+        {
+            print_warning(&format!("{}: v1 has no kind {kind:?}; did you mean Namespace?", document.place("kind")));
         }
     }
     for warning in documents.iter().flat_map(Document::changed_spellings) {

@@ -382,3 +382,17 @@ fn c159_a_bad_or_mistyped_override_fails_with_its_line() {
         assert!(code == 1 && said.contains("n.yaml:9") && said.contains(words), "{said}");
     }
 }
+
+#[test]
+fn c83_a_namespace_with_a_garbled_kind_is_named() {
+    for (line, words) in [
+        ("knid: Namespace", "this document has no kind"),
+        ("kind: Namspace", "v1 has no kind \"Namspace\"; did you mean Namespace?"),
+    ] {
+        let namespace = NAMESPACE.replace("kind: Namespace", line);
+
+        let (code, said) = nsclass(&[("class.yaml", CLASS), ("shop.yaml", &namespace)], "validate -f .");
+
+        assert!(code == 1 && said.contains(words), "{code}: {said}");
+    }
+}

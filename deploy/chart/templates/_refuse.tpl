@@ -37,7 +37,7 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- end -}}
 {{- range $selected -}}
 {{- if not (regexMatch "^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$" .) -}}
-{{- fail (printf "scope: namespaceSelector has %q, which no label can have as its value; for several values, use matchExpressions with In" .) -}}
+{{- fail (printf "scope: namespaceSelector has %q, which no label can have as its value; a scope has no patterns, so list each value by itself, under the operator In" .) -}}
 {{- end -}}
 {{- end -}}
 {{- if not (regexMatch "^(https://[^/?#@]+/?)?$" .webhook.url) -}}

@@ -280,5 +280,6 @@ impl DirectoryWalk<'_> {
 }
 
 pub(super) fn is_yaml(name: &str) -> bool {
-    name.rsplit_once('.').is_some_and(|(_, extension)| matches!(extension, "yaml" | "yml"))
+    name.rsplit_once('.')
+        .is_some_and(|(_, extension)| ["yaml", "yml"].iter().any(|it| extension.eq_ignore_ascii_case(it)))
 }

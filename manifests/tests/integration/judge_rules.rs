@@ -166,6 +166,16 @@ fn f09_hidden_directories_charts_and_ignored_paths_are_scanned_only_if_listed() 
 }
 
 #[test]
+fn f09_the_letter_case_of_an_extension_does_not_matter() {
+    let a = |name: &str| object("ConfigMap", name, "  namespace: team-a\n");
+
+    let folder = judged(&[("A.YAML", &a("a")), ("b.Yml", &a("b")), ("c.TXT", &a("c"))]);
+
+    let read: Vec<_> = folder.documents().iter().map(|document| document.file.path.as_str()).collect();
+    assert_eq!(read, ["A.YAML", "b.Yml"]);
+}
+
+#[test]
 fn f09_a_chart_with_a_kustomization_is_scanned_except_for_what_only_helm_reads() {
     let a = |name: &str| object("ConfigMap", name, "");
     let folder = judged(&[

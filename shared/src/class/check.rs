@@ -135,7 +135,11 @@ impl Review<'_> {
     /// What the class shows by itself, under the policy.
     fn check_text(&mut self) {
         let Known { policy, kinds, guarded, composed, .. } = *self.known;
-        let findings = validate::for_author(composed.unwrap_or(self.new), policy, kinds, guarded);
+        let class = composed.unwrap_or(self.new);
+        let mut findings = validate::for_author(class, policy, kinds, guarded);
+        // That warning is about a choice, so it comes once and not at each edit.
+        let known = validate::locked_out(class).filter(|finding| !self.past.lacks(Check::Advice, finding));
+        findings.retain(|finding| Some(finding) != known.as_ref());
         for finding in findings {
             let item = self.new.item_of(&finding);
             let check = match item {

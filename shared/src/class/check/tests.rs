@@ -129,3 +129,16 @@ fn a06_a_warning_is_new_if_only_the_settings_of_the_class_bring_it_in() {
 
     assert!(matches!(&found[..], [only] if only.is_new && only.finding.is_error()), "{found:?}");
 }
+
+#[test]
+fn a06_the_warning_about_adoption_comes_only_with_the_edit_that_sets_it() {
+    let policy = json!({ "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "deny" }, "spec": { "podSelector": {} } });
+    let [refusing, adopting] = ["Refuse", "Adopt"].map(|it| class(json!({ "adoption": it, "resources": [policy] })));
+    let (policy, guarded) = (Policy::default(), GuardedKeys::default());
+    let warns = |old| {
+        let found = review(Reviewer::Webhook, old, &adopting, &Known::new(&policy, &guarded, &namespaced));
+        found.iter().any(|reviewed| reviewed.finding.path == "spec.adoption")
+    };
+
+    assert_eq!([None, Some(&refusing), Some(&adopting)].map(warns), [true, true, false]);
+}

@@ -40,7 +40,7 @@ fn s36_a_selector_value_that_no_label_can_have_is_refused() {
     ] {
         assert_eq!(
             refused(&[&format!("scope.namespaceSelector={selector}")]),
-            r#"scope: namespaceSelector has "prod,stage", which no label can have as its value; for several values, use matchExpressions with In"#
+            r#"scope: namespaceSelector has "prod,stage", which no label can have as its value; a scope has no patterns, so list each value by itself, under the operator In"#
         );
     }
 }

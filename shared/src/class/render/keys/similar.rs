@@ -68,7 +68,7 @@ fn letters(name: &str) -> u64 {
 
 /// How many letters of `name` are wrong, if it is likely that `meant` was meant. A false warning fails strict checks,
 /// so this is narrower beside a key that is set: `gpu` beside `cpu` and `zone2` beside `zone1` are other keys, but
-/// `gruops` is a typo.
+/// `gruops` is a typo. A name with two letters more or less is another word, such as `stage` and `storage`.
 fn typos(name: &str, meant: &str, is_set: bool) -> Option<usize> {
     let typos = distance(name, meant)?;
     let [letters, right_letters] = [name, meant].map(|text| text.replace(|letter: char| letter.is_ascii_digit(), ""));
@@ -76,7 +76,7 @@ fn typos(name: &str, meant: &str, is_set: bool) -> Option<usize> {
     let is_likely = match typos {
         0 => true,
         1 => !(is_set && is_other_key),
-        _ => typos == 2 && !is_set && meant.len() > 5,
+        _ => typos == 2 && !is_set && meant.len() > 5 && name.len().abs_diff(meant.len()) < 2,
     };
     is_likely.then_some(typos)
 }

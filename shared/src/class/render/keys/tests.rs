@@ -47,6 +47,7 @@ fn c123_only_a_likely_slip_is_named() {
         ("groups=a zone1=a", "groups=a zone1=a", ""),
         ("gpu=1 cpu=1 zone1=a zone2=b", "", ""),
         ("sizes=x", "", ""),
+        ("grps=a subgroups=a", "", ""),
         ("group=a claims.nsclass.io/preview=1", "", ""),
         ("group=a", "nsclass.io/inherited-keys=var.nsclass.io/group", ""),
     ] {
