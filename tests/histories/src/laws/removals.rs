@@ -207,8 +207,9 @@ pub(super) fn is_large(reconcile: &Reconcile<'_>) -> bool {
     let mut new: Vec<&str> = new.map(|(thing, _)| kind(thing)).collect();
     let is_replaced = |thing: &Item| new.iter().position(|it| *it == kind(*thing)).map(|at| new.remove(at)).is_some();
     let replaced = reconcile.removed().filter(is_replaced).count();
-    reconcile.removed().any(|it| GUARDRAILS.contains(&it))
-        || 2 * (reconcile.removed().count() - replaced) > before.managed.len()
+    // Without a binding, the marks show what the class gave it (C52).
+    let had = before.managed.len() + before.marked.iter().filter(|it| !before.managed.contains_key(it)).count();
+    reconcile.removed().any(|it| GUARDRAILS.contains(&it)) || 2 * (reconcile.removed().count() - replaced) > had
 }
 
 /// Whether a namespace that a selector has let go has lost something. That always counts as large (C47).

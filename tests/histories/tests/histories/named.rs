@@ -698,3 +698,15 @@ fn c77_a_timed_grant_goes_after_its_namespace_has_left_unless_orphan_keeps_it() 
         }
     }
 }
+
+#[test]
+fn c47_c52_after_a_restore_without_bindings_a_few_dropped_grants_are_no_large_removal() {
+    let kept = [Policy, Map, Data, Early, Quota];
+    let mut world = world(spec(&[&kept[..], &[Grant]].concat()));
+    play(&mut world, [Event::Backup, Event::Write("one", spec(&kept))]);
+
+    play(&mut world, NAMESPACES.map(|namespace| Event::Recreate { namespace, from_backup: true, with_binding: false }));
+
+    assert_eq!(keeping(&world, Grant), [""; 0]);
+    assert_eq!(having(&world, Map), NAMESPACES);
+}
