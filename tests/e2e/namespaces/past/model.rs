@@ -157,7 +157,7 @@ impl Story<'_> {
     /// The paths of the team's values that the last edit has changed. A value that the item had too was the class's.
     pub(super) fn overwritten(&self, before: &Value, after: &Value) -> Vec<&str> {
         let earlier = &self.versions[..self.versions.len() - 1];
-        let values = self.team.iter().flat_map(|made| &made.change.sets);
+        let values = self.team.iter().filter(|made| !self.stays_in_our_entry(made)).flat_map(|made| &made.change.sets);
         let is_overwritten = |(path, value): &(&String, &Value)| {
             !value.is_null()
                 && get(before, path) == *value
@@ -166,6 +166,15 @@ impl Story<'_> {
                 && earlier.iter().all(|item| item.get(*path) != Some(value))
         };
         values.filter(is_overwritten).map(|(path, _)| path.as_str()).collect()
+    }
+
+    /// C80 names only what the operator does not hold. It still holds a key of its item that a team applies as `stringData`.
+    fn stays_in_our_entry(&self, made: &Made) -> bool {
+        let is_key_of_item = |path: &String| is_within(path, "data") && self.versions[made.edits].contains_key(path);
+        self.drift == Drift::Repair
+            && self.kind.name() == "Secret"
+            && made.manager != "kubectl-edit"
+            && made.change.sets.keys().all(is_key_of_item)
     }
 
     fn is_given_to_class(&self, made: &Made, path: &str) -> bool {
