@@ -157,7 +157,10 @@ impl Story<'_> {
     /// The paths of the team's values that the last edit has changed. A value that the item had too was the class's.
     pub(super) fn overwritten(&self, before: &Value, after: &Value) -> Vec<&str> {
         let earlier = &self.versions[..self.versions.len() - 1];
-        let values = self.team.iter().filter(|made| !self.stays_in_our_entry(made)).flat_map(|made| &made.change.sets);
+        let values = self
+            .team
+            .iter()
+            .flat_map(|made| made.change.sets.iter().filter(move |(path, _)| !self.is_in_our_entry(made, path)));
         let is_overwritten = |(path, value): &(&String, &Value)| {
             !value.is_null()
                 && get(before, path) == *value
@@ -168,13 +171,22 @@ impl Story<'_> {
         values.filter(is_overwritten).map(|(path, _)| path.as_str()).collect()
     }
 
-    /// C80 names only what the operator does not hold. It still holds a key of its item that a team applies as `stringData`.
-    fn stays_in_our_entry(&self, made: &Made) -> bool {
-        let is_key_of_item = |path: &String| is_within(path, "data") && self.versions[made.edits].contains_key(path);
+    /// C80 names only what the operator does not hold. It holds a key of its item that a team applies as `stringData`, and
+    /// a field that an earlier edit has dropped, if that edit was then refused (C148).
+    fn is_in_our_entry(&self, made: &Made, path: &str) -> bool {
+        let [then, .., before, _] = &self.versions[made.edits..] else {
+            return self.is_string_data_of_item(made, path);
+        };
+        let was_dropped = self.drift == Drift::Repair && then.contains_key(path) && !before.contains_key(path);
+        was_dropped || self.is_string_data_of_item(made, path)
+    }
+
+    fn is_string_data_of_item(&self, made: &Made, path: &str) -> bool {
         self.drift == Drift::Repair
             && self.kind.name() == "Secret"
             && made.manager != "kubectl-edit"
-            && made.change.sets.keys().all(is_key_of_item)
+            && is_within(path, "data")
+            && self.versions[made.edits].contains_key(path)
     }
 
     fn is_given_to_class(&self, made: &Made, path: &str) -> bool {
