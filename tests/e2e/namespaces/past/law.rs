@@ -456,6 +456,11 @@ impl Fleet<'_> {
             }
 
             let predicted = self.prediction.refusal(&name, kind);
+            // The reverse: the plan has seen a missed edit, and the binding that is then set back shows none.
+            let is_conflict = predicted.is_some_and(|words| words.contains("ApplyConflict"));
+            if story.is_set_back && story.drift == Drift::Repair && is_conflict && failure.is_none() {
+                continue;
+            }
             if is_edited && after.is_refused(&name, kind) != predicted.is_some() {
                 found.push(format!("the binding says {failure:?}, and the plan {predicted:?}"));
             }
