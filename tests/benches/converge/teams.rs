@@ -22,7 +22,6 @@ const AT_ONCE: usize = 16;
 pub(crate) async fn measure(args: &Args) -> Result<()> {
     let mut fleet = Fleet::begin(args, None).await?;
     let names: Vec<String> = fleet.namespaces("team", MEMBERS, true).await?.into_iter().map(|(name, _)| name).collect();
-    fleet.open("team", MEMBERS)?;
     let quota = json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "q" }, "spec": { "hard": { "pods": "{{ .Inputs.pods }}" } } });
     fleet.world.class("std", json!({ "inputs": { "pods": { "type": "integer" } }, "resources": [quota] })).await?;
     stream::iter(0..TEAMS)
@@ -32,6 +31,7 @@ pub(crate) async fn measure(args: &Args) -> Result<()> {
         .await?;
     patch_all(&fleet, &names, &json!({ "labels": { TEAM_LABEL: "team-0" } })).await?;
     fleet.start().await?;
+    fleet.open("team", MEMBERS)?;
     until_all_have(&fleet, 1).await?;
 
     let mut pods = 1;
