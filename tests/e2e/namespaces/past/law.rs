@@ -470,7 +470,7 @@ impl Fleet<'_> {
                 found.push(format!("recreated: {is_recreated}"));
             }
 
-            for path in story.overwritten(before.object(&name, index), object) {
+            for path in story.overwritten(before.object(&name, index), object, before.is_refused(&name, kind)) {
                 if !is_recreated && !self.prediction.is_overwritten(&name, kind, path) {
                     found.push(format!("overwritten: {path}"));
                 }

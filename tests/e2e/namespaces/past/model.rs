@@ -155,12 +155,17 @@ impl Story<'_> {
     }
 
     /// The paths of the team's values that the last edit has changed. A value that the item had too was the class's.
-    pub(super) fn overwritten(&self, before: &Value, after: &Value) -> Vec<&str> {
+    /// `was_refused` says whether the object had refused the edit before it.
+    pub(super) fn overwritten(&self, before: &Value, after: &Value, was_refused: bool) -> Vec<&str> {
         let earlier = &self.versions[..self.versions.len() - 1];
+        // C80 names only what the operator does not hold.
+        let is_in_our_entry = |made: &Made, path: &str| {
+            self.is_string_data_of_item(made, path) || (was_refused && self.was_dropped_earlier(made, path))
+        };
         let values = self
             .team
             .iter()
-            .flat_map(|made| made.change.sets.iter().filter(move |(path, _)| !self.is_in_our_entry(made, path)));
+            .flat_map(|made| made.change.sets.iter().filter(move |(path, _)| !is_in_our_entry(made, path)));
         let is_overwritten = |(path, value): &(&String, &Value)| {
             !value.is_null()
                 && get(before, path) == *value
@@ -171,16 +176,13 @@ impl Story<'_> {
         values.filter(is_overwritten).map(|(path, _)| path.as_str()).collect()
     }
 
-    /// C80 names only what the operator does not hold. It holds a key of its item that a team applies as `stringData`, and
-    /// a field that an earlier edit has dropped, if that edit was then refused (C148).
-    fn is_in_our_entry(&self, made: &Made, path: &str) -> bool {
-        let [then, .., before, _] = &self.versions[made.edits..] else {
-            return self.is_string_data_of_item(made, path);
-        };
-        let was_dropped = self.drift == Drift::Repair && then.contains_key(path) && !before.contains_key(path);
-        was_dropped || self.is_string_data_of_item(made, path)
+    /// C148: an edit takes a field that it drops into the operator's entry, also if its apply is then refused.
+    fn was_dropped_earlier(&self, made: &Made, path: &str) -> bool {
+        let [then, .., before, _] = &self.versions[made.edits..] else { return false };
+        self.drift == Drift::Repair && then.contains_key(path) && !before.contains_key(path)
     }
 
+    /// The operator still holds a key of its item that a team applies as `stringData`.
     fn is_string_data_of_item(&self, made: &Made, path: &str) -> bool {
         self.drift == Drift::Repair
             && self.kind.name() == "Secret"
