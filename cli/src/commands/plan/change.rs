@@ -180,9 +180,8 @@ impl Edit {
         }
 
         let gets_first_class = class_of(namespace).is_none() && class_of(after).is_some();
-        let may_end_exceptions =
-            |key: &str| namespace.annotations().get(key).is_some_and(|old| after.annotations().get(key) != Some(old));
-        gets_first_class || exception::ANNOTATIONS.into_iter().any(may_end_exceptions)
+        let mut exceptions = namespace.annotations().iter().filter(|(key, _)| exception::resembles_key(key));
+        gets_first_class || exceptions.any(|(key, old)| after.annotations().get(key) != Some(old))
     }
 }
 

@@ -27,7 +27,7 @@ use crate::{
 pub use open::Exceptions;
 
 /// The annotations with exceptions.
-pub const ANNOTATIONS: [&str; 2] = [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION];
+const ANNOTATIONS: [&str; 2] = [EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION];
 
 /// When an exception or an override ends by itself. The one that lasts longest comes last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

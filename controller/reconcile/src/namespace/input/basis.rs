@@ -13,12 +13,12 @@ use jiff::Timestamp;
 use kube::{ResourceExt, core::DynamicObject};
 use nsclass_shared::{
     api::{Host, NamespaceClassBinding},
-    class::{parse::rollout_source, render::overrides::object_of},
-    config::Settings,
-    names::{
-        ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION,
-        SUSPEND_ANNOTATION,
+    class::{
+        parse::rollout_source,
+        render::{exception, overrides::object_of},
     },
+    config::Settings,
+    names::{ALLOW_REMOVALS_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION},
     scope::{Verdict, WatchedNamespace},
 };
 use serde_json::{Value, json};
@@ -28,9 +28,8 @@ use crate::{
     rollout::undo::UndoMark,
 };
 
-/// The annotations that decide about removals. Those that templates use are never cached.
-const ANNOTATIONS: [&str; 5] =
-    [SUSPEND_ANNOTATION, EXCEPT_ANNOTATION, EXCEPT_UNTIL_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, SELECTED_ANNOTATION];
+/// The annotations that decide about removals, beside exceptions and overrides. Those that templates use are never cached.
+const ANNOTATIONS: [&str; 3] = [SUSPEND_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, SELECTED_ANNOTATION];
 
 /// A namespace, its binding, and the classes that these name.
 #[derive(Clone, Debug)]
@@ -148,8 +147,9 @@ fn namespace_fingerprint(namespace: &WatchedNamespace, binding: Option<&Namespac
     {
         labels.remove(key);
     }
-    let overrides: Vec<_> = namespace.annotations().iter().filter(|(key, _)| object_of(key).is_some()).collect();
-    json!([labels, overrides, metadata_fingerprint(namespace)])
+    let names_objects = |key: &str| exception::resembles_key(key) || object_of(key).is_some();
+    let annotations: Vec<_> = namespace.annotations().iter().filter(|(key, _)| names_objects(key)).collect();
+    json!([labels, annotations, metadata_fingerprint(namespace)])
 }
 
 fn class_fingerprint(class: &DynamicObject, has_rollout: bool) -> (&Value, Value) {
@@ -191,5 +191,25 @@ impl Catalog for Overlay<'_> {
             Some(cached) => self.cached.parsed(&cached),
             None => ParsedClass::of(&name, generation.unwrap_or_default(), &class.data["spec"]),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn c53_an_exception_changes_the_basis_also_under_a_mistyped_key() {
+        let with = |key: &str| {
+            let mut namespace = WatchedNamespace::default();
+            namespace.annotations_mut().insert(key.to_owned(), "ResourceQuota/compute".to_owned());
+            namespace_fingerprint(&namespace, None)
+        };
+        let without = namespace_fingerprint(&WatchedNamespace::default(), None);
+
+        for key in ["nsclass.io/except", "nsclass.io/except-until", "nsclass.io/except-untill"] {
+            assert_ne!(with(key), without, "{key}");
+        }
+        assert_eq!(with("example.com/except"), without);
     }
 }

@@ -17,7 +17,7 @@ pub struct Exceptions {
     pub entries: BTreeMap<String, Option<Timestamp>>,
     /// Those of the `entries` that the annotations now have only in a mistyped form. The reconcile adds them.
     pub mistyped: BTreeSet<String>,
-    /// What stands under a typo of one of the two keys, and is not over. It can keep an exception, but begins none.
+    /// The entries of an annotation whose key is mistyped, unless they are over. They keep an exception, but begin none.
     pub under_mistyped_keys: BTreeMap<String, Option<Timestamp>>,
     /// Those of the `entries` that are meant to end, also if their time cannot be read.
     pub temporary: BTreeSet<String>,
