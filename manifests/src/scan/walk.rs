@@ -280,6 +280,6 @@ impl DirectoryWalk<'_> {
 }
 
 pub(super) fn is_yaml(name: &str) -> bool {
-    name.rsplit_once('.')
-        .is_some_and(|(_, extension)| ["yaml", "yml"].iter().any(|it| extension.eq_ignore_ascii_case(it)))
+    let Some((_, extension)) = name.rsplit_once('.') else { return false };
+    extension.eq_ignore_ascii_case("yaml") || extension.eq_ignore_ascii_case("yml")
 }

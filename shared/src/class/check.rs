@@ -136,11 +136,9 @@ impl Review<'_> {
     fn check_text(&mut self) {
         let Known { policy, kinds, guarded, composed, .. } = *self.known;
         let class = composed.unwrap_or(self.new);
-        let mut findings = validate::for_author(class, policy, kinds, guarded);
-        // That warning is about a choice, so it comes once and not at each edit.
-        let known = validate::locked_out(class).filter(|finding| !self.past.lacks(Check::Advice, finding));
-        findings.retain(|finding| Some(finding) != known.as_ref());
-        for finding in findings {
+        // This warning is about a choice, so it comes once and not at each edit.
+        let locked_out = validate::locked_out(class).filter(|finding| self.past.lacks(Check::Advice, finding));
+        for finding in locked_out.into_iter().chain(validate::for_author(class, policy, kinds, guarded)) {
             let item = self.new.item_of(&finding);
             let check = match item {
                 Some(item) if item.check_keys_of_guardrail(guarded).contains(&finding) => Check::GuardrailKeys,

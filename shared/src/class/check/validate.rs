@@ -16,7 +16,7 @@ impl ReadClass<'_> {
     /// What an author is told: findings about the settings, those of [`CompiledClass::validate`], and the guardrails that
     /// read keys of tenants.
     pub fn validate(&self, policy: &Policy, kinds: &dyn Kinds, guarded: &GuardedKeys) -> Vec<Finding> {
-        for_author(&self.compiled, policy, kinds, guarded)
+        locked_out(&self.compiled).into_iter().chain(for_author(&self.compiled, policy, kinds, guarded)).collect()
     }
 }
 
@@ -26,8 +26,7 @@ pub(super) fn for_author(
     kinds: &dyn Kinds,
     guarded: &GuardedKeys,
 ) -> Vec<Finding> {
-    let mut findings: Vec<Finding> = locked_out(class).into_iter().collect();
-    findings.extend(class.validate(policy, kinds, guarded));
+    let mut findings = class.validate(policy, kinds, guarded);
     findings.extend(class.items().iter().flat_map(|item| item.check_keys_of_guardrail(guarded)));
     findings.sort_by_key(|finding| finding.item.as_ref().map(|item| item.index));
     findings
