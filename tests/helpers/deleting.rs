@@ -6,9 +6,9 @@ use kube::{Api, ResourceExt};
 use nsclass_testkit::World;
 use serde_json::{Value, json};
 
-/// An item with a `ConfigMap`.
+/// An item with a `ConfigMap` that has one value.
 pub(crate) fn config_map(name: &str, value: &str) -> Value {
-    json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": name }, "data": { "value": value } })
+    super::classes::config_map(name, &json!({ "value": value }))
 }
 
 /// An item with a `ClusterRole` that is named after its namespace.
