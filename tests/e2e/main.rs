@@ -18,6 +18,7 @@ mod harness;
 mod installation;
 mod namespaces;
 mod nsclass_smoke;
+mod policies;
 mod scope;
 mod soak;
 mod upgrade;

@@ -1,4 +1,4 @@
-//! Write-back with other tools, and during outages and takeovers.
+//! Write-back end to end, with other tools, and during outages and takeovers.
 
 mod cluster;
 mod repositories;

@@ -1,7 +1,5 @@
 //! Teams claim namespaces. The controller and the teams have only the rights of the chart.
 
-mod homes;
-mod life;
 mod overrides;
 mod pipeline;
 mod teams;

@@ -14,7 +14,6 @@ mod installation;
 mod licence;
 mod namespaces;
 mod platforms;
-mod policies;
 mod scope;
 mod webhook;
 mod writeback;

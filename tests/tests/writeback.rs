@@ -1,6 +1,5 @@
 //! Write-back: live objects are written to folders in Git (docs/promises/folders.md F50 to F60).
 
-mod cluster;
 mod folders;
 mod repositories;
 mod untouched;

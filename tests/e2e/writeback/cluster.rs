@@ -1,9 +1,14 @@
-//! Write-back from the real API server to a real Git server.
+//! Write-back end to end: the real API server on one side, a real Git server behind TLS on the other, and the operator
+//! as a process between them.
 
 mod absent_rule;
 mod admission;
 mod appliers;
 mod branches;
+mod classes;
+mod deletions;
+mod faults;
+mod folder;
 mod guide;
 mod kubectl;
 mod mutation;
