@@ -66,7 +66,14 @@ pub(crate) async fn with_managers(
     api: &Api<DynamicObject>,
     name: &str,
 ) -> kube::Result<DynamicObject> {
-    let request = Request::new(api.resource_url()).get(name, &GetParams::default());
+    send_for_managers(client, Request::new(api.resource_url()).get(name, &GetParams::default())).await
+}
+
+/// Sends a request, and keeps the `managedFields` of the object in the response.
+pub(crate) async fn send_for_managers(
+    client: &Client,
+    request: Result<http::Request<Vec<u8>>, kube::core::request::Error>,
+) -> kube::Result<DynamicObject> {
     let mut request = request.map_err(kube::Error::BuildRequest)?;
     request.extensions_mut().insert(KeepManagedFields);
     client.request(request).await

@@ -149,6 +149,19 @@ impl<'a> Write<'a> {
         self.needs_object
     }
 
+    /// An apply gives all fields of an object without `managedFields` to the manager `before-first-apply`. An edit that
+    /// does not force would then conflict even in our marks. This dry run of an empty apply returns that entry beforehand.
+    fn ask_for_entries(&self, live: &Value) -> Option<Request> {
+        let metadata = &live["metadata"];
+        if self.force || !self.is_edit() || !metadata["managedFields"].is_null() {
+            return None;
+        }
+        let metadata = json!({ "name": self.object.name, "uid": metadata.get("uid")? });
+        let empty =
+            json!({ "apiVersion": self.manifest["apiVersion"], "kind": self.manifest["kind"], "metadata": metadata });
+        Some((params(false).dry_run(), Patch::Apply(encoded(&empty))))
+    }
+
     /// Builds the next requests from the whole live object, with its `managedFields`.
     /// The error is the outcome of the write, if there is nothing more to send.
     fn prepare(&mut self, live: &Value) -> Result<(), Outcome> {

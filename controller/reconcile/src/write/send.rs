@@ -1,7 +1,7 @@
 //! The order of the requests of a [`Write`]. The controller and the plan both follow it.
 
 use kube::core::{ObjectMeta, Status};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{Request, Write};
 use crate::request::Outcome;
@@ -11,8 +11,8 @@ pub trait Server {
     /// The whole object with its `managedFields`, or `None` if the write goes on without it.
     fn read(&mut self) -> impl Future<Output = Result<Option<Value>, Outcome>>;
 
-    /// Sends a patch that comes before the apply. Returns the metadata afterwards, or `None` if nothing was stored. The
-    /// write decides whether it goes on after an error.
+    /// Sends a patch that comes before the apply. Returns the metadata afterwards, or `None` if a dry run was sent in its
+    /// place. The write decides whether it goes on after an error.
     fn patch(&mut self, request: Request) -> impl Future<Output = Result<Option<ObjectMeta>, Outcome>>;
 
     /// Sends [`Write::apply`].
@@ -44,8 +44,13 @@ impl Write<'_> {
 
     async fn attempt(&mut self, server: &mut impl Server) -> Result<Answer, Outcome> {
         if self.needs_object()
-            && let Some(live) = server.read().await?
+            && let Some(mut live) = server.read().await?
         {
+            if let Some(request) = self.ask_for_entries(&live)
+                && let Some(metadata) = server.patch(request).await?
+            {
+                live["metadata"]["managedFields"] = json!(metadata.managed_fields);
+            }
             self.prepare(&live)?;
         }
 

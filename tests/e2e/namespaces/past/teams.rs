@@ -93,6 +93,35 @@ async fn c80_the_plan_names_the_conflicts_that_the_controller_meets_and_no_other
 }
 
 #[tokio::test]
+async fn c34_c80_an_object_that_has_lost_its_managers_gets_an_edit_and_keeps_its_values() -> Result<()> {
+    let conflict = r#"ConfigMap web: "before-first-apply" owns .data.proxy (ApplyConflict)"#;
+    for (drift, conflicts) in [("Report", json!([conflict])), ("Ignore", json!([]))] {
+        let world = Stage::open("c34-lost").await?;
+        world.namespace("pay").of_class("std").create().await?;
+        edit(&world, drift, &config_map(NAME, &json!({ "proxy": "old" }))).await?;
+
+        let [api_version, kind, plural] = CONFIG_MAP;
+        let api = objects(&world, "pay", api_version, kind, plural);
+        let lost = json!({ "metadata": { "managedFields": [{}] }, "data": { "mine": "team" } });
+        let object = api.patch(NAME, &PatchParams::default(), &Patch::Merge(lost)).await?;
+        assert_eq!(object.metadata.managed_fields, None);
+
+        let problems = async |item: &Value| {
+            let (report, _) = planned(&world, "std", &class(drift, item), &["--check"]).await?;
+            Ok::<_, anyhow::Error>(report["groups"][0]["problems"].clone())
+        };
+        let change = config_map(NAME, &json!({ "proxy": "new", "added": "a" }));
+        let addition = config_map(NAME, &json!({ "proxy": "old", "added": "a" }));
+        assert_eq!(problems(&change).await?, conflicts, "under {drift}");
+        assert_eq!(problems(&addition).await?, json!([]), "under {drift}");
+
+        edit(&world, drift, if drift == "Ignore" { &change } else { &addition }).await?;
+        assert_eq!(api.get(NAME).await?.data["data"], json!({ "proxy": "old", "added": "a", "mine": "team" }));
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn c31_under_ignore_an_object_that_no_team_has_written_is_not_read() -> Result<()> {
     let world = Stage::open("c31-ignore").await?;
     world.namespace("pay").of_class("std").create().await?;

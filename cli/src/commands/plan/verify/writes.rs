@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 
 use crate::{
     alike::places,
-    cluster::with_managers,
+    cluster::{send_for_managers, with_managers},
     commands::plan::{
         details::Overwritten,
         entry::{Entry, FailOn, notes},
@@ -119,8 +119,13 @@ impl Server for DryRun<'_> {
         Ok(self.findings.unknown.is_none().then(|| self.live.clone()))
     }
 
-    async fn patch(&mut self, request: Request) -> Result<Option<ObjectMeta>, Outcome> {
-        self.send(request).await.map(|_| None).map_err(|error| self.outcome_of(&error))
+    async fn patch(&mut self, (params, patch): Request) -> Result<Option<ObjectMeta>, Outcome> {
+        let Target { client, api, object, .. } = self.target;
+        let is_dry_run = params.dry_run;
+        let request =
+            kube::core::Request::new(api.resource_url()).patch(&object.identity.name, &params.dry_run(), &patch);
+        let patched = send_for_managers(client, request).await.map_err(|error| self.outcome_of(&error))?;
+        Ok(is_dry_run.then_some(patched.metadata))
     }
 
     /// The patches before it were not stored, so further dry runs show what the apply would do after them.
