@@ -65,7 +65,7 @@ RUN --mount=type=cache,id=nsclass-downloads-${TARGETARCH},target=${CARGO_DOWNLOA
 FROM ${GO_BUILDER:-default-go-builder} AS tools
 COPY testkit/control-plane/ /src/
 RUN set -eu; \
-    export CGO_ENABLED=0; \
+    export CGO_ENABLED=0 GOFLAGS=-gcflags=all=-dwarf=false; \
     go build -C /src/sops -ldflags='-s -w' -o /out/sops github.com/getsops/sops/v3/cmd/sops; \
     go build -C /src/kustomize -ldflags='-s -w' -o /out/kustomize sigs.k8s.io/kustomize/kustomize/v5
 

@@ -19,8 +19,8 @@ pub(super) fn build(set: &Set, go: &Path, version: &str, to: &Path) -> Result<()
         Command::new(go).arg("version").envs([telemetry.clone()]).output().is_ok_and(|output| output.status.success());
     ensure!(has_go, "install Go 1.26 or later");
     let log = scratch.path().join("log");
-    let mut args: Vec<_> = ["build", "-modcacherw", "-ldflags"].map(Into::into).into();
-    // Without symbols for a debugger, a program is linked faster.
+    // Without symbols for a debugger, a program is compiled and linked faster.
+    let mut args: Vec<_> = ["build", "-modcacherw", "-gcflags=all=-dwarf=false", "-ldflags"].map(Into::into).into();
     args.push(format!("-s -w {}", (set.go.ldflags)(version)).into());
     args.push("-o".into());
     // A trailing slash makes Go take it as a directory.

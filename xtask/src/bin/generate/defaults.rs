@@ -10,7 +10,10 @@ pub(crate) const MODULE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../testkit
 
 pub(crate) fn table() -> Result<Vec<GeneratedFile>> {
     let mut go = Command::new("go");
-    go.args(["run", "./defaults"]).current_dir(MODULE).envs([("CGO_ENABLED", "0"), ("GOWORK", "off")]);
+    // With the settings of the harness, so that both share what Go has compiled.
+    go.args(["run", "-gcflags=all=-dwarf=false", "./defaults"])
+        .current_dir(MODULE)
+        .envs([("CGO_ENABLED", "0"), ("GOWORK", "off")]);
     let output = go.output().context("cannot run `go`; install Go 1.26 or later")?;
     ensure!(output.status.success(), "`go run ./defaults` failed:\n{}", String::from_utf8_lossy(&output.stderr));
     Ok(vec![GeneratedFile { name: "fields.json".to_owned(), text: String::from_utf8(output.stdout)? }])
