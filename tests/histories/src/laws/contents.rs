@@ -112,7 +112,8 @@ pub(super) fn check_settled(reconcile: &Reconcile<'_>) {
 }
 
 /// Whether only a person can make room for a thing.
-fn is_blocked(Reconcile { world, name, after, .. }: &Reconcile<'_>, classes: &Classes, thing: Item) -> bool {
+fn is_blocked(reconcile: &Reconcile<'_>, classes: &Classes, thing: Item) -> bool {
+    let Reconcile { world, name, after, .. } = reconcile;
     let Some(Definition { spec, .. }) = defines(classes, name, &after.labels).unwrap().remove(&thing) else {
         return false;
     };
@@ -124,7 +125,7 @@ fn is_blocked(Reconcile { world, name, after, .. }: &Reconcile<'_>, classes: &Cl
     };
     let lacks_consent = thing == Item::Project && *name != TARGET;
     // Others made it (C26, C33, C50, C56), its item is wrong (C36), or its source does not exist (C64).
-    (after.has_unmanaged(thing) && (!spec.adopts || has_other_role || lacks_consent))
+    (after.has_unmanaged(thing) && (!spec.adopts || has_other_role || lacks_consent || reconcile.is_source(thing)))
         || spec.mistake_in(thing).is_some()
         || (thing == Item::Login && !has_source)
 }

@@ -46,7 +46,7 @@ impl Reconcile<'_> {
         thing == Item::Login && after.class() != before.bound && new_source.is_some_and(is_missing)
     }
 
-    fn is_source(&self, thing: Item) -> bool {
+    pub(super) fn is_source(&self, thing: Item) -> bool {
         let copies_it = |spec: &Spec| spec.items.contains(&thing) && spec.source() == self.name;
         thing == Item::Login && self.model.classes.values().any(copies_it)
     }

@@ -5,7 +5,7 @@ use nsclass_histories::{
     events::{Event, Timing},
     model::{
         CLASS, Item,
-        Item::{Account, Crew, Data, Early, Grant, Level, Map, Policy, Project, Quota, UserA, UserB},
+        Item::{Account, Crew, Data, Early, Grant, Level, Login, Map, Policy, Project, Quota, UserA, UserB},
         Mistake, NAMESPACES, ROLE, Rollout, SIZE, Spec, USERS,
     },
 };
@@ -709,4 +709,19 @@ fn c47_c52_after_a_restore_without_bindings_a_few_dropped_grants_are_no_large_re
 
     assert_eq!(keeping(&world, Grant), [""; 0]);
     assert_eq!(having(&world, Map), NAMESPACES);
+}
+
+#[test]
+fn c33_adopt_does_not_overwrite_a_released_copy_that_another_class_copies() {
+    let copies_from_n0 = Spec { value: 2, ..spec(&[Login]) };
+    let mut world = World::new([spec(&[Data]), Spec { value: 1, ..spec(&[Map, Login]) }, copies_from_n0]);
+    play(&mut world, [Event::Write("one", spec(&[Map]))]);
+    assert!(world.view("n0").has_unmanaged(Login));
+
+    play(&mut world, [Event::Write("one", Spec { adopts: true, ..spec(&[Map, Login]) })]);
+    world.rest();
+
+    assert!(world.view("n0").has_reason("NotOwned"));
+    assert_eq!(world.view("n0").things[&Login], "one-1");
+    assert_eq!(world.view("n1").managed[&Login], "one-0");
 }
