@@ -213,11 +213,15 @@ impl Merge<'_> {
         }
 
         let is_metadata = matches!(self.path.first(), Some(PathStep::Key(key)) if key == "metadata");
-        if before.live != now.live && (!is_default || is_metadata) {
+        if is_default && !is_metadata {
+            return;
+        }
+        let has_changed = before.live != now.live;
+        if has_changed {
             self.found.unlisted.extend(self.writers.unlisted(&self.path, sides.live.is_none()));
-            if !is_of_deployer {
-                self.found.of_applier.other_fields.push(self.path.clone());
-            }
+        }
+        if !is_of_deployer && (has_changed || before.git == UNKNOWN) {
+            self.found.of_applier.other_fields.push(self.path.clone());
         }
     }
 

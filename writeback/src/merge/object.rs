@@ -107,7 +107,7 @@ pub(super) fn compare(
                 Comparison { before, writers, ..comparison }.merge(&live, &live).2.is_edited
             });
             let found = MergeFindings { is_edited, ..MergeFindings::default() };
-            Outcome { foreign: comparison.write_whole().record, found, differs: true, ..Outcome::default() }
+            Outcome { foreign: comparison.foreign_record(), found, differs: true, ..Outcome::default() }
         }
         // The folder engine refuses an object of another API version, and says why.
         Some(document) if document["apiVersion"] != object["apiVersion"] => comparison.write_whole(),
@@ -220,6 +220,16 @@ impl Comparison<'_> {
         Outcome { write: Some(self.with_identity(new_content)), record: Some(record), found, ..Outcome::default() }
     }
 
+    /// The state of an object that has never had a document. If one comes with other values, the live ones must not
+    /// pass for those of an earlier commit (F63).
+    fn foreign_record(&self) -> Option<Record> {
+        let mut record = self.write_whole().record?;
+        for field in record.fields.iter_mut().filter(|field| field.git != ABSENT) {
+            field.git = UNKNOWN;
+        }
+        Some(record)
+    }
+
     /// A commit has deleted the document, and the object still exists.
     fn without_document(&self, may_add: bool) -> Outcome {
         let (_, mut record, found) = self.merge(self.live, self.live);
@@ -227,7 +237,9 @@ impl Comparison<'_> {
             return self.conflict(Conflict::DocumentDeleted, may_add);
         }
         for field in &mut record.fields {
-            field.git = self.before.field(field.path).map_or(UNKNOWN, |before| before.git);
+            // The deleted document says nothing about a value that has changed since.
+            let unchanged = self.before.field(field.path).filter(|before| before.live == field.live);
+            field.git = unchanged.map_or(UNKNOWN, |before| before.git);
             field.is_equal = false;
         }
         record.document = self.before.document;

@@ -156,6 +156,29 @@ fn f63_the_words_of_another_applier_are_hidden_in_their_field_while_one_is_left(
 }
 
 #[test]
+fn f63_what_an_applier_sets_while_there_is_no_document_is_hidden_when_one_comes() {
+    for client in [FLUX, TOOL, ROLLBACK] {
+        for had_document in [false, true] {
+            let mut scene = Scene { world: World::new(&[]), live: Workload::default() };
+            if had_document {
+                scene = Scene::new("image=1 args=first", Conflicts::KeepLive);
+                scene.world.git.clear();
+            }
+            scene.world.options.conflicts = Conflicts::KeepLive;
+            scene.write(FLUX, "image=1 args=first");
+            scene.write(client, "image=1 args=serve,canary");
+
+            scene.world.git.insert("web".into(), deployment(&fields("image=1 args=serve")));
+            scene.world.put(&scene.live.object());
+            scene.write(EDIT, "image=1 args=serve,canary,verbose");
+
+            assert_eq!(scene.world.git["web"], deployment(&fields("image=1 args=serve")), "{client:?} {had_document}");
+            scene.assert_git("image=1 args=serve", "args");
+        }
+    }
+}
+
+#[test]
 fn f63_a_word_that_has_left_its_field_can_be_set_there() {
     let mut scene = Scene::new("image=1", Conflicts::KeepGit);
     scene.write(Client::update("k9s"), "image=trial");

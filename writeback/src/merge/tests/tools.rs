@@ -45,6 +45,8 @@ enum Event {
     ToolDeletes,
     /// Somebody rolls back to any revision so far.
     Rollback(Index),
+    /// A commit deletes the document, and the object stays.
+    CommitDeletes,
     /// A commit deletes the document, and somebody makes a new object of its name by hand.
     HandMakes,
     /// The operator stops, or starts and lists.
@@ -74,6 +76,7 @@ fn event() -> impl Strategy<Value = Event> {
         1 => Just(Event::ToolDeletes),
         2 => Just(Event::StopOrStart),
         2 => removable().prop_map(Event::Removal),
+        1 => Just(Event::CommitDeletes),
         1 => Just(Event::HandMakes),
         5 => (name(), prop::option::weighted(0.3, removable())).prop_map(|(set, removed)| Event::PersonSets(set, removed)),
         2 => Just(Event::PersonAdds),
@@ -192,6 +195,7 @@ impl<'p> History<'p> {
         }
         match (event, &mut self.live) {
             (Event::Commit(name, is_set), _) => self.commit(name, is_set),
+            (Event::CommitDeletes, _) => self.world.git.clear(),
             (Event::StopOrStart, _) => {
                 self.is_watched = !self.is_watched;
                 self.world.restart();
