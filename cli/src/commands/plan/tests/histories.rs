@@ -6,13 +6,14 @@ use kube::api::{ApiResource, DynamicObject};
 use nsclass_histories::{
     World,
     events::{Event, Timing, history, spec, timing},
-    model::{CLASS, CLASSES, GRANTS, GUARDRAILS, Item, Mistake, NAMESPACES, Rollout, Spec, THINGS},
+    model::{CLASS, CLASSES, Classes, GRANTS, GUARDRAILS, Item, Mistake, NAMESPACES, Rollout, Spec, THINGS, gives},
     operator, play_random,
     server::Server,
     view::View,
 };
 use nsclass_shared::api::{Host, NamespaceClass};
 use proptest::sample::select;
+use serde_json::json;
 
 use crate::{
     commands::plan::{
@@ -28,8 +29,25 @@ use crate::{
     },
 };
 
+/// The objects that no class manages, and whether their adoption by these classes would change them.
+fn existing_objects(server: &Server, classes: &Classes) -> ExistingObjects {
+    let view = View::of(server);
+    let mut equal = gives(classes, server.name, &view.labels).unwrap_or_default();
+    equal.retain(|thing, content| view.things.get(thing) == Some(content));
+
+    let is_unmanaged =
+        |object: &_| Host::of(object).is_none() && server.entry(object).is_none_or(|entry| entry.uid.is_empty());
+    let mut existing = ExistingObjects::new();
+    for (identity, object) in server.objects.iter().filter(|(identity, _)| is_unmanaged(identity)) {
+        let differs = equal.keys().all(|thing| thing.identity(server.name) != *identity);
+        let changed = differs.then(|| json!({ "f:spec": {} }));
+        existing.insert(identity.clone(), Existing { live: object.live(identity), changed, ..Existing::default() });
+    }
+    existing
+}
+
 /// What `nsclass plan` says about this spec, if it can read the objects that no class manages.
-fn plan(world: &World, name: &str, spec: &Spec) -> Effects {
+fn plan(world: &World, name: &'static str, spec: &Spec) -> Effects {
     let operator = &world.operator;
     let environment = Environment {
         roles: KnownRoles(Some(BTreeSet::from(["view", "edit", "admin"].map(str::to_owned)).into())),
@@ -48,14 +66,9 @@ fn plan(world: &World, name: &str, spec: &Spec) -> Effects {
         bindings: servers().filter_map(|server| Some((server.name.to_owned(), server.binding.clone()?))).collect(),
         ..Cluster::default()
     };
-    let mut existing = ExistingObjects::new();
-    for server in servers() {
-        let is_unmanaged =
-            |object: &_| Host::of(object).is_none() && server.entry(object).is_none_or(|entry| entry.uid.is_empty());
-        for (identity, object) in server.objects.iter().filter(|(identity, _)| is_unmanaged(identity)) {
-            existing.insert(identity.clone(), Existing { live: object.live(identity), ..Existing::default() });
-        }
-    }
+    let mut classes = world.model.classes.clone();
+    classes.insert(name, spec.clone());
+    let existing: ExistingObjects = servers().flat_map(|server| existing_objects(server, &classes)).collect();
     let mut changed = DynamicObject::new(name, &ApiResource::erase::<NamespaceClass>(&()));
     changed.data["spec"] = spec.manifest(name);
     let edit = Edit { changed: [(name.to_owned(), changed)].into(), ..Edit::default() };
@@ -253,4 +266,19 @@ fn c44_c80_a_plan_shows_that_a_restored_object_is_taken_over_when_its_typo_is_co
     let effects = plan_and_check(world, "one", spec(None), Timing::default());
     let restored = effects.groups.iter().find(|group| group.namespaces == ["n3"]).unwrap();
     assert_eq!(planned(&restored.effect.changes, Item::Policy), [Action::Adopt]);
+}
+
+#[test]
+fn c33_c80_a_plan_shows_the_adoption_of_a_source_only_if_it_is_equal() {
+    let spec = |value, items: &[Item]| Spec { value, items: items.to_vec(), adopts: true, ..Spec::default() };
+    for (value, in_source) in [(0, &[][..]), (1, &[Action::Adopt])] {
+        let mut world =
+            World::new([spec(0, &[Item::Map]), spec(1, &[Item::Map, Item::Login]), spec(2, &[Item::Login])]);
+        world.play(&Event::Write("one", spec(1, &[Item::Map])), Timing::default());
+
+        let effects = plan_and_check(world, "one", spec(value, &[Item::Map, Item::Login]), Timing::default());
+
+        let source = effects.groups.iter().find(|group| group.namespaces == ["n0"]).unwrap();
+        assert_eq!(planned(&source.effect.changes, Item::Login), in_source);
+    }
 }
